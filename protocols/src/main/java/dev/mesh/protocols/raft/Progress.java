@@ -161,7 +161,12 @@ final class Progress {
     }
   }
 
-  /** Records that a full heartbeat was sent. */
+  /**
+   * Records that a full heartbeat was sent.
+   *
+   * @param commitIndex the commit index that the follower learns from it, which is at most the
+   *     entry that the heartbeat names
+   */
   void sentHeartbeat(long round, long commitIndex) {
     heartbeatRound = round;
     heartbeatCommit = commitIndex;

@@ -73,10 +73,12 @@ final class Replicator {
 
   /** Sends a full heartbeat. If the follower needs a snapshot, the heartbeat names no entry. */
   private void sendHeartbeat(PeerId peer, Progress progress, long round) {
-    progress.sentHeartbeat(round, commitment.committed());
-    if (state.log.knows(progress.next() - 1)) {
-      send(peer, progress.next() - 1, List.of(), round);
+    long prevIndex = progress.next() - 1;
+    if (state.log.knows(prevIndex)) {
+      progress.sentHeartbeat(round, Math.min(commitment.committed(), prevIndex));
+      send(peer, prevIndex, List.of(), round);
     } else {
+      progress.sentHeartbeat(round, 0);
       state.outbox.send(peer, new Message.AppendEntries(state.term(), 0, 0, List.of(), 0, round));
     }
   }

@@ -97,6 +97,20 @@ class HeartbeatTest extends SingleReplica {
   }
 
   @Test
+  void repeatsTheCommitIndexIfTheLastHeartbeatNamedAnEarlierEntry() {
+    leadWithB();
+    Message.AppendEntries early = (Message.AppendEntries) beat().get(1).message();
+    assertEquals(0, early.prevIndex(), "c may commit no entry after this one");
+    receive(C, new Message.AppendAccepted(1, 1, 0));
+    receive(C, new Message.AppendAccepted(1, 0, early.round()));
+
+    Message.AppendEntries next =
+        assertInstanceOf(Message.AppendEntries.class, beat().get(1).message());
+    assertEquals(1, next.prevIndex());
+    assertEquals(1, next.leaderCommit());
+  }
+
+  @Test
   void answersShortHeartbeatsOnlyFromItsLeader() {
     raft.start();
     raft.step(new Input.Receive(B, FIRST_INCARNATION, new Message.ShortHeartbeat(0)));

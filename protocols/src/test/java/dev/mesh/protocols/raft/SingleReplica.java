@@ -70,6 +70,12 @@ abstract class SingleReplica {
    * Makes a the leader of term 1, with its first entry committed and handed to the state machine.
    */
   void lead() {
+    leadWithB();
+    receive(C, new Message.AppendAccepted(1, 1, 0));
+  }
+
+  /** Makes a the leader in the same way, but c has not answered yet. */
+  void leadWithB() {
     raft.start();
     timeOut();
     raft.step(new Input.Receive(B, FIRST_INCARNATION, new Message.PreVoteResponse(1, true)));
@@ -79,7 +85,7 @@ abstract class SingleReplica {
     raft.flush();
     raft.step(new Input.Persisted(3));
     raft.step(new Input.Receive(B, FIRST_INCARNATION, new Message.AppendAccepted(1, 1, 0)));
-    raft.step(new Input.Receive(C, FIRST_INCARNATION, new Message.AppendAccepted(1, 1, 0)));
+
     raft.flush();
     assertEquals(Role.LEADER, raft.role());
     assertEquals(1, raft.commitIndex());
