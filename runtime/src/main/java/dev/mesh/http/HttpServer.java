@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.http.javadsl.Http;
@@ -23,6 +24,8 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.japi.function.Function;
+import org.apache.pekko.stream.snapshot.MaterializerState;
+import scala.jdk.javaapi.FutureConverters;
 
 /**
  * A peer's HTTP server. It runs on a small actor system of its own, outside the cluster, so that it
@@ -34,6 +37,13 @@ public final class HttpServer {
 
   /** How long the last responses may take to reach their clients after that, on a busy machine. */
   private static final Duration RESPONSE_GRACE = Duration.ofMillis(1_600);
+
+  /**
+   * How long a stop waits for sockets to take the last bytes. An endless response uses all of it.
+   */
+  private static final Duration FLUSH_GRACE = Duration.ofMillis(500);
+
+  private static final long CHECK_MILLIS = 20;
 
   private final ActorSystem system;
   private final ServerBinding binding;
@@ -81,6 +91,8 @@ public final class HttpServer {
         .execute(OpenCalls.get(system)::end);
     return binding
         .terminate(REQUEST_GRACE.plus(RESPONSE_GRACE))
+        .thenCompose(
+            terminated -> awaitClosedConnections(System.nanoTime() + FLUSH_GRACE.toNanos()))
         .handle((done, failure) -> null)
         .thenCompose(
             ignored -> {
@@ -88,6 +100,28 @@ public final class HttpServer {
               return system.getWhenTerminated();
             })
         .thenAccept(terminated -> {});
+  }
+
+  /**
+   * Waits until the stream of each connection has ended. Pekko HTTP reports its termination while
+   * the last responses are still on their way to the sockets, and the end of the actor system would
+   * drop them.
+   */
+  private CompletionStage<Void> awaitClosedConnections(long deadlineNanos) {
+    Executor later =
+        CompletableFuture.delayedExecutor(CHECK_MILLIS, TimeUnit.MILLISECONDS, system.dispatcher());
+    return FutureConverters.asJava(MaterializerState.streamSnapshots(system))
+        .handleAsync(
+            (streams, failure) -> failure == null && streams.isEmpty(), system.dispatcher())
+        .toCompletableFuture()
+        .completeOnTimeout(
+            false, 5 * CHECK_MILLIS, TimeUnit.MILLISECONDS) // a stream has just ended
+        .thenComposeAsync(
+            areClosed ->
+                areClosed || System.nanoTime() - deadlineNanos > 0
+                    ? CompletableFuture.completedStage(null)
+                    : awaitClosedConnections(deadlineNanos),
+            later);
   }
 
   /**
