@@ -69,6 +69,8 @@
     <mesh.test.excluded>long</mesh.test.excluded>
     <!-- Simulations run this many times their usual number of seeds. -->
     <mesh.sim.factor>1</mesh.sim.factor>
+    <!-- Most tests end before the optimizing JIT compiler pays off. Simulations turn it on again. -->
+    <mesh.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</mesh.test.jit>
     <!-- Seconds after which the JVM that runs a module's tests is killed. -->
     <surefire.timeout>1200</surefire.timeout>
     <failsafe.timeout>2400</failsafe.timeout>
@@ -178,7 +180,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.version}</version>
         <configuration>
-          <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.jvm.opens}</argLine>
+          <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.test.jit} ${mesh.jvm.opens}</argLine>
           <!-- Test probes wait long, because a busy machine can be ten times slower. -->
           <systemPropertyVariables>
             <mesh.sim.factor>${mesh.sim.factor}</mesh.sim.factor>

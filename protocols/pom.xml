@@ -9,6 +9,10 @@
   <artifactId>mesh-protocols</artifactId>
   <name>Mesh protocols: what peers say and decide</name>
 
+  <properties>
+    <mesh.test.jit/>
+  </properties>
+
   <dependencies>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
