@@ -6,8 +6,8 @@
     <artifactId>mesh-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
-  <artifactId>mesh-multi-jvm-tests</artifactId>
-  <name>Mesh multi-JVM tests: real sockets, real faults</name>
+  <artifactId>mesh-testkit</artifactId>
+  <name>Mesh test kit and multi-JVM tests: real sockets, real faults</name>
 
   <properties>
     <!-- Meshes of several JVMs start, fail and recover in one test. -->
@@ -15,15 +15,17 @@
   </properties>
 
   <dependencies>
-    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
+    <!-- The processes of peers run the command line, which needs these three. -->
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-sharding-typed_${scala.binary}</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-multi-node-testkit_${scala.binary}</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-testkit-typed_${scala.binary}</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -31,6 +33,11 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <argLine>-Xmx1g -XX:+UseSerialGC ${mesh.test.jit}</argLine>
+          <!-- Pekko's multi-node testkit has another version than the peers in this JVM. -->
+          <systemPropertyVariables><pekko.fail-mixed-versions>off</pekko.fail-mixed-versions></systemPropertyVariables>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -1,9 +1,13 @@
 package dev.mesh;
 
+import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.gossip.MeshGossip;
+import dev.mesh.lock.Election;
+import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.Locks;
 import dev.mesh.lock.MeshLock;
+import dev.mesh.lock.Session;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.TypedMemory;
@@ -15,11 +19,11 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.gossip.aggregation.Aggregate;
-import dev.mesh.protocols.locks.Permits;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -36,7 +40,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on.
  */
-public final class Mesh implements Extension {
+public final class Mesh implements Extension, LockFactory {
   private static final ExtensionId<Mesh> ID =
       new ExtensionId<>() {
         @Override
@@ -126,28 +130,51 @@ public final class Mesh implements Extension {
   }
 
   /**
-   * Returns a lock that one peer in the whole mesh holds at a time.
-   *
-   * @param name 1 to 200 characters of {@code [A-Za-z0-9._:/-]}
+   * Returns a lock under this peer's own session. Each request competes with all others, also with
+   * those of this peer. The locks of a {@link Session} are re-entrant instead.
    */
+  @Override
   public MeshLock lock(String name) {
-    return peer.locks().lock(name, Permits.EXCLUSIVE);
+    return peer.locks().ownLocks().lock(name);
   }
 
-  /**
-   * Returns the lock of that name for reading: many peers can hold it, but none beside a writer.
-   */
+  @Override
   public MeshLock sharedLock(String name) {
-    return peer.locks().lock(name, Permits.ONE_READER);
+    return peer.locks().ownLocks().sharedLock(name);
+  }
+
+  @Override
+  public MeshLock semaphore(String name, int permits) {
+    return peer.locks().ownLocks().semaphore(name, permits);
+  }
+
+  @Override
+  public Election election(String name) {
+    return peer.locks().ownLocks().election(name);
   }
 
   /**
-   * Returns a semaphore.
-   *
-   * @param permits how many can hold it at a time; the same number at all peers
+   * Returns this peer's own session, whose time-out is {@code mesh.locks.session-timeout}. After it
+   * has ended, the next call opens a new one. Closing it has no effect, because all code at this
+   * peer shares it.
    */
-  public MeshLock semaphore(String name, int permits) {
-    return peer.locks().lock(name, Permits.oneOf(permits));
+  public CompletionStage<Session> session() {
+    return peer.locks().ownSession().thenApply(session -> session);
+  }
+
+  /**
+   * Opens another session, which this peer keeps alive until it is closed.
+   *
+   * @param owner the name under which {@code mesh locks} and elections show the session
+   * @param timeout how long the session outlives this peer: 2 seconds to 10 minutes
+   */
+  public CompletionStage<Session> openSession(String owner, Duration timeout) {
+    return peer.locks().openKept(owner, timeout).thenApply(session -> session);
+  }
+
+  /** Returns the decisions of the mesh: propose, vote, and act on the outcome. */
+  public Decisions decisions() {
+    return peer.decisions();
   }
 
   /** Returns the sessions and locks of programs outside the mesh. */

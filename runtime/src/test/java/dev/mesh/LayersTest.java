@@ -41,10 +41,14 @@ class LayersTest {
           .definedBy("dev.mesh.http..")
           .layer("peer")
           .definedBy("dev.mesh", "dev.mesh.peer..")
+          .layer("decisions")
+          .definedBy("dev.mesh.decision..")
           .layer("tasks")
           .definedBy("dev.mesh.task..")
           .layer("memory")
           .definedBy("dev.mesh.memory..")
+          .layer("locks")
+          .definedBy("dev.mesh.lock..")
           .layer("state machines")
           .definedBy("dev.mesh.statemachine..")
           .layer("groups")
@@ -61,13 +65,25 @@ class LayersTest {
           .mayOnlyBeAccessedByLayers("node", "command line")
           .whereLayer("persistence")
           .mayOnlyBeAccessedByLayers(
-              "groups", "tasks", "memory", "state machines", "peer", "node", "command line")
+              "groups",
+              "decisions",
+              "tasks",
+              "memory",
+              "locks",
+              "state machines",
+              "peer",
+              "node",
+              "command line")
           .whereLayer("memory")
           .mayOnlyBeAccessedByLayers("tasks", "peer", "node", "http")
           .whereLayer("state machines")
-          .mayOnlyBeAccessedByLayers("peer", "node", "command line")
+          .mayOnlyBeAccessedByLayers("decisions", "locks", "peer", "node", "command line")
+          .whereLayer("locks")
+          .mayOnlyBeAccessedByLayers("tasks", "memory", "peer", "node", "http", "command line")
+          .whereLayer("decisions")
+          .mayOnlyBeAccessedByLayers("peer", "node", "http")
           .whereLayer("tasks")
-          .mayOnlyBeAccessedByLayers("peer", "node", "http", "command line")
+          .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "http", "command line")
           // OpenCalls also ends HTTP requests when the peer stops; Failures unwraps exceptions.
           .ignoreDependency(
               resideInAPackage("dev.mesh.http.."), belongToAnyOf(OpenCalls.class, Failures.class));

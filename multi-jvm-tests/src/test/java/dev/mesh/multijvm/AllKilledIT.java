@@ -2,12 +2,12 @@ package dev.mesh.multijvm;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mesh.multijvm.testkit.Gate;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.TestTasks;
+import dev.mesh.multijvm.support.Gate;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -34,7 +34,7 @@ class AllKilledIT {
           CompletableFuture.runAsync(() -> submitUntilBroken(mesh.peer(0).client(), acknowledged));
       MeshClient other = mesh.peer(1).client();
       await()
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(() -> acknowledged.size() >= 10 * BATCH && !other.idsOf("completed").isEmpty());
       Gate gate = Gate.closed(folder);
       acknowledged.addAll(TestTasks.submit(other, gate.tasks("gated", GATED)));
@@ -44,7 +44,7 @@ class AllKilledIT {
 
       mesh.startAll();
       TaskChecks.awaitCompleted(other, acknowledged);
-      TaskChecks.assertAcceptedOnce(mesh, other, acknowledged);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), other, acknowledged);
     }
   }
 

@@ -4,13 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.multijvm.testkit.Gate;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.TestTasks;
-import dev.mesh.multijvm.testkit.Voters;
+import dev.mesh.multijvm.support.Gate;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.multijvm.support.Voters;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,14 +54,14 @@ class AllStoppedIT {
       }
       gate.open();
       TaskChecks.awaitCompleted(first, ids);
-      TaskChecks.assertAcceptedOnce(mesh, first, ids);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), first, ids);
     }
   }
 
   /** Waits until each of the two peers leads some groups. */
   private static void awaitTwoLeaders(MeshClient client) {
     await("both peers lead groups")
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)
         .until(() -> new HashSet<>(client.leaders().values()).size() == 2);
   }

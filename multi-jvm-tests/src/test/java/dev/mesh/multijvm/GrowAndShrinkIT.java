@@ -3,12 +3,13 @@ package dev.mesh.multijvm;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.TestTasks;
-import dev.mesh.multijvm.testkit.Voters;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.multijvm.support.Voters;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,7 +60,7 @@ class GrowAndShrinkIT {
       load.join();
 
       TaskChecks.awaitCompleted(client, acknowledged);
-      TaskChecks.assertAcceptedOnce(mesh, client, acknowledged);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), client, acknowledged);
     }
   }
 
@@ -72,7 +73,7 @@ class GrowAndShrinkIT {
   /** Removes a peer by a request to another one, and checks that its process ends. */
   private static void leave(PeerProcess peer, MeshClient client) {
     client.leave(peer.client().id());
-    assertEquals(0, peer.jvm().awaitExit(PeerProcess.TIMEOUT));
+    assertEquals(0, peer.jvm().awaitExit(TestPeer.TIMEOUT));
     assertTrue(peer.jvm().logTail().contains(LEFT), peer.jvm()::logTail);
   }
 

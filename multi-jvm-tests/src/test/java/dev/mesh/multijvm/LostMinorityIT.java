@@ -2,12 +2,12 @@ package dev.mesh.multijvm;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mesh.multijvm.testkit.IsolatedRun;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.VirtualNetwork;
+import dev.mesh.multijvm.support.IsolatedRun;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.VirtualNetwork;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ class LostMinorityIT {
       long healed = System.nanoTime();
       mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
       log("all peers are healthy again", healed);
-      TaskChecks.assertAcceptedOnce(mesh, mesh.peer(PEERS - 1).client(), ids);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), mesh.peer(PEERS - 1).client(), ids);
     }
 
     private void runTasks(String when) {
@@ -82,7 +82,7 @@ class LostMinorityIT {
         String id = "t" + ids.size();
         MeshClient client = mesh.peer(task % MAJORITY).client();
         await("a task is accepted " + when)
-            .atMost(PeerProcess.TIMEOUT)
+            .atMost(TestPeer.TIMEOUT)
             .until(() -> client.submit(MeshClient.task(id, "echo", "x")).status() / 100 == 2);
         ids.add(id);
       }

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.multijvm.testkit.IsolatedRun;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.VirtualNetwork;
+import dev.mesh.multijvm.support.IsolatedRun;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.VirtualNetwork;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,7 +88,7 @@ class MakespanIT {
       submit();
       mesh.peer(LATE).start();
       becomesAvailable(LATE);
-      mesh.peer(KILLED).kill9();
+      mesh.peer(KILLED).kill();
       capacity.add(-SLOTS.get(KILLED));
       mesh.peer(KILLED).start();
       becomesAvailable(KILLED);
@@ -96,7 +96,7 @@ class MakespanIT {
       mesh.peer(FROZEN).freeze();
       capacity.add(-SLOTS.get(FROZEN));
       await("the others declare the frozen peer failed")
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(() -> client().peers().get(frozen).equals("failed"));
       mesh.peer(FROZEN).resume();
       becomesAvailable(FROZEN);
@@ -108,7 +108,7 @@ class MakespanIT {
       JsonNode group = client().awaitGroup(GROUP);
       report(start, System.nanoTime());
       assertEquals(TASKS, group.path("completed").asInt(), group::toString);
-      TaskChecks.assertAcceptedOnce(mesh, client(), ids);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), client(), ids);
     }
 
     private void submit() {

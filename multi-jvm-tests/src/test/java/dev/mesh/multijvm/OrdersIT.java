@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.multijvm.testkit.Application;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.testing.Ports;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.multijvm.support.Application;
+import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ class OrdersIT {
     processes.get(1).jvm().signal("CONT");
     post(client, "/approvals/" + ORDERS);
     await("all orders are completed")
-        .atMost(PeerProcess.TIMEOUT.multipliedBy(2))
+        .atMost(TestPeer.TIMEOUT.multipliedBy(2))
         .until(() -> client.get("/completed"), Optional.of(Integer.toString(ORDERS))::equals);
     List<String> steps = steps();
     Map<String, Long> runs =
@@ -101,20 +101,16 @@ class OrdersIT {
     assertTrue(again <= 2 * SLOTS, again + " steps have run again");
 
     int reports = reports().size();
-    await("the schedule goes on")
-        .atMost(PeerProcess.TIMEOUT)
-        .until(() -> reports().size() > reports);
+    await("the schedule goes on").atMost(TestPeer.TIMEOUT).until(() -> reports().size() > reports);
   }
 
   /** Repeats a request until it succeeds. */
   private static void post(Application client, String path) {
-    await(path).atMost(PeerProcess.TIMEOUT).until(() -> client.post(path).isPresent());
+    await(path).atMost(TestPeer.TIMEOUT).until(() -> client.post(path).isPresent());
   }
 
   private void awaitSteps(int count) {
-    await(count + " steps have run")
-        .atMost(PeerProcess.TIMEOUT)
-        .until(() -> steps().size() >= count);
+    await(count + " steps have run").atMost(TestPeer.TIMEOUT).until(() -> steps().size() >= count);
   }
 
   /** Returns a line for each run of a step. */

@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TestMesh;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.MeshCluster;
+import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestPeer;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the workers in {@code runtime/examples}, which are programs in Python and shell. */
@@ -31,7 +31,7 @@ class OutsideWorkersIT {
     workers.forEach(Process::destroyForcibly);
   }
 
-  private void start(Path log, PeerProcess peer, String... command) throws IOException {
+  private void start(Path log, TestPeer peer, String... command) throws IOException {
     List<String> all = new ArrayList<>(List.of(command));
     all.add(peer.address().base().toString());
     workers.add(
@@ -49,45 +49,41 @@ class OutsideWorkersIT {
 
   private static JsonNode awaitResult(MeshClient mesh, String id) {
     return await(id + " has ended")
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .until(
             () -> mesh.task(id).body(), task -> task.path("status").asText().equals("completed"));
   }
 
-  @Test
-  void programsInOtherLanguagesRunTasks(@TempDir Path folder) throws IOException {
+  @MeshTest(peers = 1)
+  void programsInOtherLanguagesRunTasks(MeshCluster peers, @TempDir Path folder)
+      throws IOException {
     assumeTrue(
         Stream.of("python3", "curl", "jq").allMatch(OutsideWorkersIT::isInstalled),
         "python3, curl or jq is not installed");
-    try (TestMesh peers = TestMesh.of("OutsideWorkersIT", folder, 1, 1).startAll()) {
-      MeshClient mesh = peers.peer(0).client();
-      submit(mesh, "lost", "reverse", "abc");
-      String claim = "{\"worker\": \"idle\", \"task\": \"lost\", \"lease\": \"1s\"}";
-      JsonNode claimed = mesh.post("/v1/work", claim).body();
-      assertEquals(1, claimed.size());
-      assertEquals(0, mesh.post("/v1/work", claim).body().size());
+    MeshClient mesh = peers.peer(0).client();
+    submit(mesh, "lost", "reverse", "abc");
+    String claim = "{\"worker\": \"idle\", \"task\": \"lost\", \"lease\": \"1s\"}";
+    JsonNode claimed = mesh.post("/v1/work", claim).body();
+    assertEquals(1, claimed.size());
+    assertEquals(0, mesh.post("/v1/work", claim).body().size());
 
-      start(
-          folder.resolve("python.log"),
-          peers.peer(0),
-          "python3",
-          EXAMPLES.resolve("worker.py").toString());
-      start(
-          folder.resolve("shell.log"),
-          peers.peer(0),
-          "sh",
-          EXAMPLES.resolve("worker.sh").toString());
-      submit(mesh, "reversed", "reverse", "drawer");
-      submit(mesh, "shouted", "upper", "hello \"you\"");
-      assertEquals("reward", awaitResult(mesh, "reversed").path("result").asText());
-      assertEquals("HELLO \"YOU\"", awaitResult(mesh, "shouted").path("result").asText());
+    start(
+        folder.resolve("python.log"),
+        peers.peer(0),
+        "python3",
+        EXAMPLES.resolve("worker.py").toString());
+    start(
+        folder.resolve("shell.log"), peers.peer(0), "sh", EXAMPLES.resolve("worker.sh").toString());
+    submit(mesh, "reversed", "reverse", "drawer");
+    submit(mesh, "shouted", "upper", "hello \"you\"");
+    assertEquals("reward", awaitResult(mesh, "reversed").path("result").asText());
+    assertEquals("HELLO \"YOU\"", awaitResult(mesh, "shouted").path("result").asText());
 
-      JsonNode lost = awaitResult(mesh, "lost"); // its lease has ended
-      assertEquals("cba", lost.path("result").asText());
-      assertEquals("python", lost.path("peer").asText());
-      String late =
-          "{\"token\": %d, \"result\": \"late\"}".formatted(claimed.get(0).path("token").asLong());
-      assertEquals(409, mesh.post("/v1/tasks/lost/result", late).status());
-    }
+    JsonNode lost = awaitResult(mesh, "lost"); // its lease has ended
+    assertEquals("cba", lost.path("result").asText());
+    assertEquals("python", lost.path("peer").asText());
+    String late =
+        "{\"token\": %d, \"result\": \"late\"}".formatted(claimed.get(0).path("token").asLong());
+    assertEquals(409, mesh.post("/v1/tasks/lost/result", late).status());
   }
 }

@@ -8,10 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.testkit.Folders;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.Voters;
+import dev.mesh.multijvm.support.Folders;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.Voters;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,13 +44,13 @@ class ReplacedDisksIT {
       for (PeerProcess replaced : mesh.peers().subList(1, PEERS)) {
         write(mesh.peer(0), "before-" + replaced.name());
         String lost = replaced.client().id();
-        replaced.kill9();
+        replaced.kill();
         Folders.delete(folder.resolve(replaced.name()));
         replaced.start();
         replaced.awaitHealth("ok");
         Voters.awaitReplaced(mesh.peer(0).client(), lost, PEERS);
       }
-      mesh.peer(0).kill9();
+      mesh.peer(0).kill();
       assertAllRead(mesh.peer(1));
       write(mesh.peer(2), "after");
     }
@@ -68,9 +69,9 @@ class ReplacedDisksIT {
 
       mesh.startAll();
       write(mesh.peer(0), "at-all");
-      mesh.peer(1).kill9();
+      mesh.peer(1).kill();
       write(mesh.peer(0), "at-the-restored-and-one-more");
-      mesh.peers().forEach(PeerProcess::kill9);
+      mesh.peers().forEach(PeerProcess::kill);
       Folders.delete(data);
       Folders.copy(copy, data);
 
@@ -89,16 +90,16 @@ class ReplacedDisksIT {
       List<String> ids = lost.stream().map(peer -> peer.client().id()).toList();
       write(mesh.peer(1), "before");
       assertEquals(409, survivor.client().forget(ids).status(), "live peers cannot be forgotten");
-      lost.forEach(PeerProcess::kill9);
+      lost.forEach(PeerProcess::kill);
       await("the lost peers are forgotten")
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(() -> survivor.client().forget(ids).status() == 200);
       write(survivor, "alone");
       assertAllRead(survivor);
 
       PeerProcess back = lost.get(0);
       back.start();
-      assertEquals(1, back.jvm().awaitExit(PeerProcess.TIMEOUT));
+      assertEquals(1, back.jvm().awaitExit(TestPeer.TIMEOUT));
       assertTrue(back.jvm().logTail().contains("forgotten"), back.jvm()::logTail);
       Folders.delete(folder.resolve(back.name()));
       back.start();
@@ -112,7 +113,7 @@ class ReplacedDisksIT {
     for (int i = 0; i < KEYS; i++) {
       String key = prefix + "-" + i;
       await(key + " is written")
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(() -> memory.send(peer.address(), new Call.Put(key, key)), this::isWritten);
       written.add(key);
     }
@@ -126,7 +127,7 @@ class ReplacedDisksIT {
     for (String key : written) {
       Answer answer =
           await(key + " is read")
-              .atMost(PeerProcess.TIMEOUT)
+              .atMost(TestPeer.TIMEOUT)
               .until(() -> memory.send(peer.address(), new Call.Get(key)), this::isKnown);
       assertEquals(key, assertInstanceOf(Answer.Found.class, answer, key).value());
     }

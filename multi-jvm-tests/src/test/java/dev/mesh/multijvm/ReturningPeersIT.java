@@ -4,13 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.mesh.multijvm.testkit.Folders;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.TestTasks;
-import dev.mesh.multijvm.testkit.Voters;
+import dev.mesh.multijvm.support.Folders;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.multijvm.support.Voters;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ class ReturningPeersIT {
 
       PeerProcess killed = mesh.peer(3);
       String killedId = killed.client().id();
-      killed.kill9();
+      killed.kill();
       Voters.awaitReplaced(client, killedId, VOTERS);
       awaitStatus(client, killedId, "failed");
       bringBack(killed, client);
@@ -59,14 +60,14 @@ class ReturningPeersIT {
 
       PeerProcess wiped = mesh.peer(1);
       String lostId = wiped.client().id();
-      wiped.kill9();
+      wiped.kill();
       Folders.delete(folder.resolve(wiped.name()));
       bringBack(wiped, client);
       assertNotEquals(lostId, wiped.client().id());
       Voters.awaitReplaced(client, lostId, VOTERS);
 
       TaskChecks.awaitCompleted(client, ids);
-      TaskChecks.assertAcceptedOnce(mesh, client, ids);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), client, ids);
     }
   }
 
@@ -86,7 +87,7 @@ class ReturningPeersIT {
 
   private static void awaitStatus(MeshClient client, String id, String status) {
     await(id + " is " + status)
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .until(() -> status.equals(client.peers().get(id)));
   }
 }

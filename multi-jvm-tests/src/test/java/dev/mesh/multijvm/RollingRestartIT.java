@@ -8,11 +8,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.TestTasks;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,13 +68,13 @@ class RollingRestartIT {
       written.forEach((key, value) -> assertEquals(value, read(memory, key)));
       MeshClient client = mesh.peer(0).client();
       TaskChecks.awaitCompleted(client, submitted);
-      TaskChecks.assertAcceptedOnce(mesh, client, submitted);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), client, submitted);
     }
   }
 
   private void restart(PeerProcess peer) {
     await("it is safe to stop " + peer.name())
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)
         .until(target.client()::isSafeToStopOne);
     longestWrite.set(0);

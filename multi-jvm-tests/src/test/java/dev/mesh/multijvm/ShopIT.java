@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.multijvm.testkit.Application;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.testing.Ports;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.multijvm.support.Application;
+import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ class ShopIT {
     }
     int sold =
         await("the events are counted")
-            .atMost(PeerProcess.TIMEOUT)
+            .atMost(TestPeer.TIMEOUT)
             .until(() -> shops.get(0).get("/sold").map(Integer::parseInt), Optional::isPresent)
             .orElseThrow();
     int known = acknowledged.values().stream().mapToInt(List::size).sum();
@@ -109,7 +109,7 @@ class ShopIT {
 
   private void assertHolds(int shop, int cart, List<String> items) {
     await("cart " + cart + " at shop " + shop)
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .untilAsserted(
             () -> {
               String content = shops.get(shop).get("/carts/" + cart).orElse("no answer");

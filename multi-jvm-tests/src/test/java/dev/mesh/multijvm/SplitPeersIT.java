@@ -4,12 +4,12 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.multijvm.testkit.IsolatedRun;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.VirtualNetwork;
+import dev.mesh.multijvm.support.IsolatedRun;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.VirtualNetwork;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ class SplitPeersIT {
       for (int peer = 0; peer < PEERS; peer++) {
         TaskChecks.awaitCompleted(client(peer), ids);
       }
-      TaskChecks.assertAcceptedOnce(mesh, client(0), ids);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), client(0), ids);
     }
 
     private void isolateOnePeer() {
@@ -93,7 +93,7 @@ class SplitPeersIT {
           staleReads(isolated) > 0, "the isolated peer must answer reads from its own replica");
       submitThrough(0);
       await("a read at the majority that is not stale")
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(() -> !client(0).task(ids.get(ids.size() - 1)).stale());
       heal(majority, List.of(isolated));
       awaitWritable(isolated);
@@ -191,7 +191,7 @@ class SplitPeersIT {
     private void submitThrough(int peer) {
       String id = "t" + ids.size();
       await("a write through " + mesh.peer(peer).name())
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .pollInterval(POLL_INTERVAL)
           .until(() -> client(peer).submit(MeshClient.task(id, "echo", "x")).status() / 100 == 2);
       ids.add(id);

@@ -6,13 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.multijvm.testkit.ChildJvm;
-import dev.mesh.multijvm.testkit.MeshClient;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TaskChecks;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.TestTasks;
-import dev.mesh.testing.Ports;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.testkit.ChildJvm;
+import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,7 @@ class StartConflictsIT {
     try (TestMesh mesh = TestMesh.of("StartConflictsIT", folder, 4, 3).startAll()) {
       for (PeerProcess peer : mesh.peers()) {
         await()
-            .atMost(PeerProcess.TIMEOUT)
+            .atMost(TestPeer.TIMEOUT)
             .untilAsserted(() -> assertEquals(Set.of("up"), statuses(peer, 4)));
       }
       List<String> ids = new ArrayList<>();
@@ -45,9 +46,9 @@ class StartConflictsIT {
       }
       MeshClient any = mesh.peer(3).client();
       TaskChecks.awaitCompleted(any, ids);
-      TaskChecks.assertAcceptedOnce(mesh, any, ids);
+      TaskChecks.assertAcceptedOnce(mesh.peers(), any, ids);
       for (PeerProcess peer : mesh.peers()) {
-        await().atMost(PeerProcess.TIMEOUT).untilAsserted(() -> assertAllAreNeighbours(peer, 4));
+        await().atMost(TestPeer.TIMEOUT).untilAsserted(() -> assertAllAreNeighbours(peer, 4));
       }
     }
   }
@@ -109,7 +110,7 @@ class StartConflictsIT {
     assertNotEquals(first.arguments(), arguments);
     Path log = folder.resolve("second-" + changed.hashCode() + ".log");
     try (ChildJvm second = PeerProcess.startCommand("second", log, arguments)) {
-      assertEquals(FAILED, second.awaitExit(PeerProcess.TIMEOUT), second::logTail);
+      assertEquals(FAILED, second.awaitExit(TestPeer.TIMEOUT), second::logTail);
       assertTrue(second.logTail().contains(expectedText), second::logTail);
     }
   }

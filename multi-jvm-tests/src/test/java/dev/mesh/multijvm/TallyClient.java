@@ -3,7 +3,7 @@ package dev.mesh.multijvm;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.multijvm.testkit.Application;
+import dev.mesh.multijvm.support.Application;
 import java.util.BitSet;
 
 /**

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.multijvm.testkit.Application;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.testing.Ports;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.multijvm.support.Application;
+import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,11 +108,11 @@ class TallyIT {
     joining.awaitAnswer("/self");
     Application leaving = leader(processes);
     leaving.post("/leave");
-    leaving.jvm().awaitExit(PeerProcess.TIMEOUT);
+    leaving.jvm().awaitExit(TestPeer.TIMEOUT);
     awaitProgress(without(leaving));
 
     load.shutdown();
-    assertTrue(load.awaitTermination(PeerProcess.TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    assertTrue(load.awaitTermination(TestPeer.TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     assertTrue(running.stream().allMatch(Future::isCancelled), "a client has failed");
     List<Application> rest = new ArrayList<>(processes);
     rest.remove(leaving);
@@ -132,7 +132,7 @@ class TallyIT {
     for (TallyClient client : clients) {
       int wanted = client.acknowledged() + COMMANDS;
       await("the next commands of " + client.name() + " are acknowledged")
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(() -> client.acknowledged() >= wanted);
     }
   }
@@ -143,7 +143,7 @@ class TallyIT {
    */
   private static Application leader(List<Application> among) {
     return await("there is a leader")
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .until(
             () -> {
               Set<String> leaders =
@@ -160,7 +160,7 @@ class TallyIT {
 
   private static String answer(Application process, String question) {
     return await(process.name() + " answers " + question)
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .until(() -> process.get(question), Optional::isPresent)
         .orElseThrow();
   }
@@ -171,7 +171,7 @@ class TallyIT {
         holders.stream().map(holder -> answer(holder, "/self")).collect(Collectors.toSet());
     for (Application holder : holders) {
       await("the voters are " + ids)
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .untilAsserted(() -> assertEquals(ids, Set.of(answer(holder, "/voters").split(" "))));
     }
   }
@@ -185,7 +185,7 @@ class TallyIT {
       String counts = answer(holders.get(0), "/counts/" + client.name());
       for (Application holder : holders) {
         await(holder.name() + " has all commands of " + client.name())
-            .atMost(PeerProcess.TIMEOUT)
+            .atMost(TestPeer.TIMEOUT)
             .untilAsserted(() -> assertEquals(counts, answer(holder, "/stale/" + client.name())));
       }
     }

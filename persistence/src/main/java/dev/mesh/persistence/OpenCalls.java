@@ -314,6 +314,17 @@ public final class OpenCalls implements Extension {
         .thenComposeAsync(elapsed -> next.get(), system.dispatcher());
   }
 
+  /** Runs an action after a pause, unless the actor system ends first. */
+  public void runAfter(Duration pause, Runnable action) {
+    after(
+        pause,
+        (why, uncertain) -> new IllegalStateException(why),
+        () -> {
+          action.run();
+          return CompletableFuture.completedStage(null);
+        });
+  }
+
   private void scheduleCheck() {
     CompletableFuture.delayedExecutor(CHECK_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
         .execute(this::check);

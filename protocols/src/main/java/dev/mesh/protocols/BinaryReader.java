@@ -1,7 +1,11 @@
 package dev.mesh.protocols;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * Reads what {@link BinaryWriter} wrote. Byte sequences are slices of the source, not copies. Not
@@ -80,6 +84,31 @@ public final class BinaryReader {
     int count = i32();
     need(count);
     return count;
+  }
+
+  public boolean flag() {
+    return u8() != 0;
+  }
+
+  public <T> List<T> list(Function<BinaryReader, T> reader) {
+    int count = count();
+    List<T> items = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      items.add(reader.apply(this));
+    }
+    return items;
+  }
+
+  public List<String> texts() {
+    return list(BinaryReader::text);
+  }
+
+  public <T> Optional<T> optional(Function<BinaryReader, T> reader) {
+    return flag() ? Optional.of(reader.apply(this)) : Optional.empty();
+  }
+
+  public Optional<String> optionalText() {
+    return optional(BinaryReader::text);
   }
 
   public boolean hasMore() {

@@ -1,7 +1,10 @@
 package dev.mesh.protocols;
 
 import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -66,6 +69,32 @@ public final class BinaryWriter {
 
   public BinaryWriter bytes(Bytes value) {
     return i32(value.length()).append(value);
+  }
+
+  public BinaryWriter flag(boolean value) {
+    return u8(value ? 1 : 0);
+  }
+
+  /** Writes the number of items, and then each item. */
+  public <T> BinaryWriter list(Collection<T> items, BiConsumer<T, BinaryWriter> writer) {
+    i32(items.size());
+    items.forEach(item -> writer.accept(item, this));
+    return this;
+  }
+
+  public BinaryWriter texts(Collection<String> texts) {
+    return list(texts, (text, to) -> to.text(text));
+  }
+
+  /** Writes whether there is an item, and then the item. */
+  public <T> BinaryWriter optional(Optional<T> item, BiConsumer<T, BinaryWriter> writer) {
+    flag(item.isPresent());
+    item.ifPresent(it -> writer.accept(it, this));
+    return this;
+  }
+
+  public BinaryWriter optionalText(Optional<String> text) {
+    return optional(text, (it, to) -> to.text(it));
   }
 
   /** Writes bytes without their length. */

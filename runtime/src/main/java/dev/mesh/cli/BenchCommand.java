@@ -2,6 +2,7 @@ package dev.mesh.cli;
 
 import dev.mesh.cli.bench.BenchGossipCommand;
 import dev.mesh.cli.bench.BenchJournalCommand;
+import dev.mesh.cli.bench.BenchLocksCommand;
 import dev.mesh.cli.bench.BenchRaftCommand;
 import dev.mesh.cli.bench.BenchRestartCommand;
 import dev.mesh.cli.bench.BenchTasksCommand;
@@ -15,11 +16,12 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     description = "Measure a part of the mesh on this machine.",
-    synopsisSubcommandLabel = "(journal | raft | tasks | restart | gossip)",
+    synopsisSubcommandLabel = "(journal | raft | tasks | locks | restart | gossip)",
     subcommands = {
       BenchJournalCommand.class,
       BenchRaftCommand.class,
       BenchTasksCommand.class,
+      BenchLocksCommand.class,
       BenchRestartCommand.class,
       BenchGossipCommand.class,
       BenchPeerCommand.class
@@ -30,6 +32,6 @@ final class BenchCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "name a benchmark: journal, raft, tasks, restart or gossip");
+        spec.commandLine(), "name a benchmark: journal, raft, tasks, locks, restart or gossip");
   }
 }

@@ -4,6 +4,7 @@ import dev.mesh.Mesh;
 import dev.mesh.cli.bench.BenchCounter;
 import dev.mesh.cli.bench.BenchServer;
 import dev.mesh.cli.client.Console;
+import dev.mesh.lock.Session;
 import dev.mesh.node.MeshNode;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.Store;
@@ -15,15 +16,20 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A peer of {@code mesh bench raft} and {@code mesh bench tasks}. It runs like {@code mesh up}, and
- * serves the benchmark's client with a {@link BenchServer}, as an embedding application would.
+ * A peer of {@code mesh bench raft}, {@code tasks} and {@code locks}. It runs like {@code mesh up},
+ * and serves the benchmark's client with a {@link BenchServer}, as an embedding application would.
  */
-@Command(name = "peer", hidden = true, description = "A peer for mesh bench raft and tasks.")
+@Command(name = "peer", hidden = true, description = "A peer for mesh bench.")
 final class BenchPeerCommand extends UpCommand {
   private static final String GROUP = "bench";
 
@@ -40,6 +46,16 @@ final class BenchPeerCommand extends UpCommand {
       description = "Serve tasks with N durable steps instead of commands for a counter.")
   private Integer taskSteps;
 
+  private enum LockUse {
+    SEPARATE,
+    CONTENDED
+  }
+
+  @Option(
+      names = "--locks",
+      description = "Serve locks instead: one for each session, or one for all.")
+  private LockUse locks;
+
   @Override
   void onStarted(MeshNode node) {
     Mesh mesh = node.mesh().orElseThrow();
@@ -51,14 +67,35 @@ final class BenchPeerCommand extends UpCommand {
               if (failure == null) {
                 writePort(
                     new BenchServer(
-                        counter.loop(),
-                        taskSteps == null ? commands(counter) : tasks(mesh, taskSteps),
-                        () -> store.stats().syncs()));
+                        counter.loop(), service(mesh, counter), () -> store.stats().syncs()));
               } else {
                 Console.of(spec())
                     .report("mesh: cannot replicate the counter: " + Failures.describe(failure));
               }
             });
+  }
+
+  private BenchServer.Service service(Mesh mesh, Replicated counter) {
+    if (locks != null) {
+      Queue<Session> idle = new ConcurrentLinkedQueue<>();
+      return request -> lockOnce(mesh, idle);
+    }
+    return taskSteps == null ? commands(counter) : tasks(mesh, taskSteps);
+  }
+
+  /** Acquires and releases a lock, under a session that no other request uses meanwhile. */
+  private CompletionStage<Long> lockOnce(Mesh mesh, Queue<Session> idle) {
+    Duration patience = Duration.ofMinutes(1);
+    return Optional.ofNullable(idle.poll())
+        .map(CompletableFuture::completedStage)
+        .orElseGet(() -> mesh.openSession(GROUP, patience))
+        .thenCompose(
+            session ->
+                session
+                    .lock(locks == LockUse.CONTENDED ? GROUP : session.id())
+                    .acquire(patience)
+                    .thenCompose(lease -> lease.release().thenApply(done -> lease.token()))
+                    .whenComplete((token, failure) -> idle.add(session)));
   }
 
   private static BenchServer.Service commands(Replicated counter) {

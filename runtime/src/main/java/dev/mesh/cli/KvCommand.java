@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "kv",
     mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "(get | put | cas | delete | list | watch | usage)",
+    synopsisSubcommandLabel = "(get | put | cas | add | txn | delete | list | watch | usage)",
     subcommands = {KvListCommand.class, KvWatchCommand.class},
     description = {
       "Read and write the memory that all peers share. It stores values under keys, each with a"
@@ -51,7 +52,8 @@ final class KvCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "name an action: get, put, cas, delete, list, watch or usage");
+        spec.commandLine(),
+        "name an action: get, put, cas, add, txn, delete, list, watch or usage");
   }
 
   @Command(name = "get", mixinStandardHelpOptions = true, description = "Print a value.")
@@ -110,6 +112,65 @@ final class KvCommand implements Runnable {
     Map<String, String> condition =
         expected.equals(ABSENT) ? Map.of("If-None-Match", "*") : ifMatch(expected);
     write(mesh, memory.writePath(key), condition, value);
+  }
+
+  @Command(
+      name = "add",
+      mixinStandardHelpOptions = true,
+      description = "Add to a counter, and print the sum. A missing key counts as 0.")
+  void add(
+      @Mixin ClientOptions mesh,
+      @Mixin KvOptions memory,
+      @Parameters(paramLabel = "KEY", description = KEY) String key,
+      @Parameters(paramLabel = "N", defaultValue = "1", description = "A whole number (1).")
+          long delta) {
+    JsonNode sum =
+        mesh.client().writeForJson("PUT", memory.path(key) + "?add=" + delta, new byte[0]);
+    mesh.print(sum, sum.path("value").asText());
+  }
+
+  @Command(
+      name = "txn",
+      mixinStandardHelpOptions = true,
+      description =
+          "Make several writes at once if all comparisons hold, and print the new versions. Without --if, --put and --delete, read the transaction as JSON from standard input.")
+  void transact(
+      @Mixin ClientOptions mesh,
+      @Mixin KvOptions memory,
+      @Option(
+              names = "--if",
+              paramLabel = "KEY=VERSION",
+              description = "The key must have this version, or be 'absent'.")
+          Map<String, String> comparisons,
+      @Option(names = "--put", paramLabel = "KEY=VALUE", description = "Write a value.")
+          Map<String, String> values,
+      @Option(names = "--delete", paramLabel = "KEY", description = "Delete a key.")
+          List<String> deletions) {
+    ObjectNode json = Console.MAPPER.createObjectNode();
+    if (comparisons != null) {
+      comparisons.forEach(
+          (key, version) ->
+              json.withArray("compare")
+                  .addObject()
+                  .put("key", key)
+                  .put("version", version.equals(ABSENT) ? 0 : parseVersion(version)));
+    }
+    if (values != null) {
+      values.forEach(
+          (key, value) -> json.withArray("write").addObject().put("key", key).put("value", value));
+    }
+    if (deletions != null) {
+      deletions.forEach(
+          key -> json.withArray("write").addObject().put("key", key).put("delete", true));
+    }
+    JsonNode answer =
+        mesh.client()
+            .writeForJson(
+                "POST", memory.path(), content(json.isEmpty() ? STANDARD_INPUT : json.toString()));
+    Table table = new Table("key", "version");
+    answer.path("versions").forEachEntry((key, version) -> table.row(key, version.asText()));
+    mesh.print(
+        answer, answer.path("versions").isEmpty() ? "committed" : String.join("\n", table.lines()));
   }
 
   @Command(name = "delete", mixinStandardHelpOptions = true, description = "Delete a key.")

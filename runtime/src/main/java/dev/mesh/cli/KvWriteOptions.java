@@ -1,10 +1,15 @@
 package dev.mesh.cli;
 
 import dev.mesh.cli.client.DurationConverter;
+import dev.mesh.cli.client.Urls;
 import java.time.Duration;
+import java.util.StringJoiner;
 import picocli.CommandLine.Option;
 
-/** The options of the commands that write a value: {@code --namespace} and {@code --ttl}. */
+/**
+ * The options of the commands that write a value: {@code --namespace}, {@code --ttl} and {@code
+ * --session}.
+ */
 final class KvWriteOptions extends KvOptions {
   @Option(
       names = "--ttl",
@@ -13,8 +18,21 @@ final class KvWriteOptions extends KvOptions {
       description = "Delete the entry after this time.")
   private Duration ttl;
 
+  @Option(
+      names = "--session",
+      paramLabel = "ID",
+      description = "Delete the entry when this session ends, such as MESH_SESSION of 'mesh lock'.")
+  private String session;
+
   /** Returns the route that writes the key. */
   String writePath(String key) {
-    return path(key) + (ttl == null ? "" : "?ttl=" + ttl);
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    if (ttl != null) {
+      query.add("ttl=" + ttl);
+    }
+    if (session != null) {
+      query.add("session=" + Urls.encode(session));
+    }
+    return path(key) + query;
   }
 }

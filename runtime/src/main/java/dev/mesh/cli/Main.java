@@ -5,6 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.coordination.DecisionCommand;
+import dev.mesh.cli.coordination.LockCommand;
+import dev.mesh.cli.coordination.LocksCommand;
+import dev.mesh.cli.coordination.ProposeCommand;
+import dev.mesh.cli.coordination.VoteCommand;
 import dev.mesh.cli.demo.DemoCommand;
 import dev.mesh.cli.task.CancelCommand;
 import dev.mesh.cli.task.PauseCommand;
@@ -64,6 +69,9 @@ import picocli.CommandLine.Spec;
       KvCommand.class,
       LockCommand.class,
       LocksCommand.class,
+      ProposeCommand.class,
+      VoteCommand.class,
+      DecisionCommand.class,
       PeersCommand.class,
       EventsCommand.class,
       StatusCommand.class,

@@ -32,7 +32,6 @@ import org.apache.pekko.util.ByteString;
  * it, and takes locks under it.
  */
 final class LockRoutes extends AllDirectives {
-  private static final Duration USUAL_TIMEOUT = Duration.ofSeconds(10);
 
   private final MeshApi mesh;
   private final HttpSettings settings;
@@ -63,14 +62,13 @@ final class LockRoutes extends AllDirectives {
   private CompletionStage<JsonNode> open(Locks locks, ByteString body) {
     JsonNode json = Json.readTree(body.toArray());
     Json.refuseUnknownFields("a session", json, Set.of("timeout", "owner"));
+    Duration timeout = JsonFields.duration(json, "timeout").orElse(locks.defaultTimeout());
     return locks
-        .open(
-            JsonFields.text(json, "owner").orElse(""),
-            JsonFields.duration(json, "timeout").orElse(USUAL_TIMEOUT))
-        .thenApply(LockRoutes::session);
+        .open(JsonFields.text(json, "owner").orElse(""), timeout)
+        .thenApply(id -> session(id).put("timeout", timeout.toString()));
   }
 
-  private static JsonNode session(String id) {
+  private static ObjectNode session(String id) {
     return JsonNodeFactory.instance.objectNode().put("id", id);
   }
 
@@ -81,6 +79,7 @@ final class LockRoutes extends AllDirectives {
             PathMatchers.segment(),
             name ->
                 concat(
+                    get(() -> answer(200, (it, body) -> find(it, name))),
                     post(() -> answer(200, (it, body) -> acquire(it, name, body))),
                     delete(() -> parameterMap(query -> release(name, query))))));
   }
@@ -96,6 +95,11 @@ final class LockRoutes extends AllDirectives {
             JsonFields.waitOf(json, settings.maxWait()).orElse(Duration.ZERO))
         .thenApply(
             token -> JsonNodeFactory.instance.objectNode().put("name", name).put("token", token));
+  }
+
+  private static CompletionStage<JsonNode> find(Locks locks, String name) {
+    LockView free = new LockView(name, Permits.EXCLUSIVE.all(), List.of(), List.of(), Map.of());
+    return locks.find(name).thenApply(found -> write(found.orElse(free)));
   }
 
   private static Problem noSession() {
@@ -162,16 +166,19 @@ final class LockRoutes extends AllDirectives {
 
   private static ArrayNode write(List<LockView> locks) {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    for (LockView lock : locks) {
-      ObjectNode one = json.addObject().put("name", lock.name());
-      if (!Permits.isForReaders(lock.permits())) {
-        one.put("permits", lock.permits());
-      }
-      ArrayNode holders = one.putArray("holders");
-      lock.holders().forEach(it -> write(it, lock, holders.addObject()).put("token", it.token()));
-      ArrayNode waiting = one.putArray("waiting");
-      lock.waiting().forEach(it -> write(it, lock, waiting.addObject()));
+    locks.forEach(lock -> json.add(write(lock)));
+    return json;
+  }
+
+  private static ObjectNode write(LockView lock) {
+    ObjectNode json = JsonResponses.object().put("name", lock.name());
+    if (!Permits.isForReaders(lock.permits())) {
+      json.put("permits", lock.permits());
     }
+    ArrayNode holders = json.putArray("holders");
+    lock.holders().forEach(it -> write(it, lock, holders.addObject()).put("token", it.token()));
+    ArrayNode waiting = json.putArray("waiting");
+    lock.waiting().forEach(it -> write(it, lock, waiting.addObject()));
     return json;
   }
 

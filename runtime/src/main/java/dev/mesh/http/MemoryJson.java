@@ -1,17 +1,29 @@
 package dev.mesh.http;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonFields;
+import dev.mesh.http.body.JsonResponses;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Listing;
+import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
+import dev.mesh.memory.Transaction;
+import dev.mesh.memory.WriteOptions;
+import dev.mesh.protocols.Bytes;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 
 /**
- * Writes entries of the shared memory as JSON. The field {@code value} holds a value that is UTF-8,
- * {@code valueBase64} any other.
+ * Writes entries of the shared memory as JSON, and reads transactions. The field {@code value}
+ * holds a value that is UTF-8, {@code valueBase64} any other.
  */
 final class MemoryJson {
   private MemoryJson() {}
@@ -60,7 +72,62 @@ final class MemoryJson {
     ObjectNode json =
         JsonNodeFactory.instance.objectNode().put("key", key).put("version", entry.version());
     entry.expires().ifPresent(at -> json.put("expires", at.toString()));
+    entry.session().ifPresent(id -> json.put("session", id));
     Json.putBytes(json, "value", entry.value());
     return json;
+  }
+
+  static ObjectNode write(Memory.Counter counter) {
+    return JsonResponses.object().put("version", counter.version()).put("value", counter.value());
+  }
+
+  static ObjectNode writeVersions(Map<String, Long> versions) {
+    ObjectNode json = JsonResponses.object();
+    versions.forEach(json.putObject("versions")::put);
+    return json;
+  }
+
+  static Transaction readTransaction(JsonNode json) {
+    Json.refuseUnknownFields("a transaction", json, Set.of("compare", "write"));
+    if (!json.has("compare") && !json.has("write")) {
+      throw Problem.invalid(
+          "a transaction is an object with the lists 'compare' and 'write', not "
+              + JsonFields.brief(json));
+    }
+    Transaction transaction = Transaction.empty();
+    for (JsonNode comparison : JsonFields.objects(json, "compare")) {
+      Json.refuseUnknownFields("a comparison", comparison, Set.of("key", "version"));
+      long version =
+          JsonFields.number(comparison, "version")
+              .orElseThrow(
+                  () -> Problem.missing("version", "7, or 0 for a key that must not exist"));
+      transaction = transaction.ifVersion(key(comparison), version);
+    }
+    for (JsonNode write : JsonFields.objects(json, "write")) {
+      transaction = withWrite(transaction, write);
+    }
+    return transaction;
+  }
+
+  private static Transaction withWrite(Transaction transaction, JsonNode write) {
+    Json.refuseUnknownFields(
+        "a write", write, Set.of("key", "value", "valueBase64", "delete", "ttl", "session"));
+    Optional<Bytes> value = JsonFields.bytes(write, "value");
+    if (value.isPresent() == JsonFields.flag(write, "delete").orElse(false)) {
+      throw Problem.invalid(
+          "the write of '%s' needs either a 'value' or \"delete\": true".formatted(key(write)));
+    }
+    WriteOptions lifetime =
+        new WriteOptions(
+            OptionalLong.empty(),
+            JsonFields.duration(write, "ttl"),
+            JsonFields.text(write, "session"));
+    return value.isPresent()
+        ? transaction.put(key(write), value.get().toArray(), lifetime)
+        : transaction.delete(key(write));
+  }
+
+  private static String key(JsonNode json) {
+    return JsonFields.text(json, "key").orElseThrow(() -> Problem.missing("key", "\"colour\""));
   }
 }

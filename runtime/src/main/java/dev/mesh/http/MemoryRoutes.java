@@ -32,16 +32,16 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes below {@code /v1/memory}. {@code /{namespace}} lists entries, watches them, and
- * reports the usage. {@code /{namespace}/{key}} reads and writes one value; the body holds its
- * bytes. The {@code ETag} is the version of the value. The headers {@code If-Match} and {@code
- * If-None-Match} make a write conditional.
+ * The routes below {@code /v1/memory}. {@code /{namespace}} lists entries, watches them, commits
+ * transactions, and reports the usage. {@code /{namespace}/{key}} reads and writes one value; the
+ * body holds its bytes. The {@code ETag} is the version of the value. The headers {@code If-Match}
+ * and {@code If-None-Match} make a write conditional.
  */
 final class MemoryRoutes extends AllDirectives {
 
   private static final String DEFAULT_LIMIT = "100";
   private static final Set<String> READ_PARAMETERS = Set.of("consistency");
-  private static final Set<String> WRITE_PARAMETERS = Set.of("ttl");
+  private static final Set<String> WRITE_PARAMETERS = Set.of("ttl", "session", "add");
   private static final Set<String> LIST_PARAMETERS =
       Set.of("prefix", "after", "limit", "consistency", "usage", "watch", "since");
   private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
@@ -62,6 +62,7 @@ final class MemoryRoutes extends AllDirectives {
                     concat(
                         get(() -> answer(request, target -> read(target, request, query))),
                         put(() -> answer(request, target -> write(target, request, query))),
+                        post(() -> answer(request, target -> commit(target, request, query))),
                         delete(() -> answer(request, target -> delete(target, request, query))))));
   }
 
@@ -161,8 +162,20 @@ final class MemoryRoutes extends AllDirectives {
     String key = target.requiredKey();
     Optional<Duration> ttl =
         Optional.ofNullable(query.get("ttl")).map(text -> Json.duration("ttl", text));
-    WriteOptions how = new WriteOptions(expected(request), ttl);
+    WriteOptions how =
+        new WriteOptions(expected(request), ttl, Optional.ofNullable(query.get("session")));
     Memory memory = memory(target);
+    if (query.containsKey("add")) {
+      return bodies
+          .read(request)
+          .thenCompose(
+              body ->
+                  add(
+                      memory,
+                      key,
+                      query.get("add"),
+                      body.isEmpty() && how.equals(WriteOptions.ALWAYS)));
+    }
     return bodies
         .read(request)
         .thenCompose(body -> memory.write(key, body.toArray(), how))
@@ -170,6 +183,38 @@ final class MemoryRoutes extends AllDirectives {
             version ->
                 JsonResponses.json(200, JsonResponses.object().put("version", version))
                     .addHeader(etag(version)));
+  }
+
+  private static CompletionStage<HttpResponse> add(
+      Memory memory, String key, String delta, boolean isAlone) {
+    if (!isAlone) {
+      throw Problem.invalid(
+          "'add' takes no body, 'ttl', 'session' or condition; put the counter with these first");
+    }
+    try {
+      return memory
+          .add(key, Long.parseLong(delta.strip())) // a plus sign in a query arrives as a space
+          .thenApply(
+              sum -> JsonResponses.json(200, MemoryJson.write(sum)).addHeader(etag(sum.version())));
+    } catch (NumberFormatException e) {
+      throw Problem.invalid("'add' must be a whole number, not '%s'".formatted(delta));
+    }
+  }
+
+  private CompletionStage<HttpResponse> commit(
+      MemoryPath target, HttpRequest request, Map<String, String> query) {
+    Json.refuseUnknownParameters(query, Set.of());
+    if (target.key().isPresent()) {
+      throw new Problem(
+          405,
+          "method-not-allowed",
+          "POST is for the transactions of a namespace; write a single key with PUT");
+    }
+    Memory memory = memory(target);
+    return bodies
+        .readJson(request)
+        .thenCompose(json -> memory.commit(MemoryJson.readTransaction(json)))
+        .thenApply(versions -> JsonResponses.json(200, MemoryJson.writeVersions(versions)));
   }
 
   private CompletionStage<HttpResponse> delete(

@@ -20,6 +20,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   <li>{@code /v1/groups}: {@link TaskGroupRoutes}
  *   <li>{@code /v1/kinds}: {@link KindRoutes}
  *   <li>{@code /v1/sessions} and {@code /v1/locks}: {@link LockRoutes}
+ *   <li>{@code /v1/decisions}: {@link DecisionRoutes}
  *   <li>{@code /v1/memory}: {@link MemoryRoutes}
  *   <li>{@code /v1/consensus}: {@link ConsensusRoutes}
  *   <li>{@code /v1/events}: {@link EventRoutes}
@@ -60,6 +61,7 @@ final class MeshRoutes extends AllDirectives {
             pathPrefix("memory", () -> new MemoryRoutes(mesh, bodies).route()),
             pathPrefix("sessions", locks::sessions),
             pathPrefix("locks", locks::locks),
+            pathPrefix("decisions", () -> new DecisionRoutes(mesh, settings, bodies).route()),
             pathPrefix("consensus", () -> new ConsensusRoutes(mesh, bodies).route()),
             path("events", () -> new EventRoutes(mesh.events()).route()));
     return new AccessControl(settings)

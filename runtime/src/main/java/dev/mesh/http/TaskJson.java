@@ -8,7 +8,6 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.DurationText;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
@@ -16,10 +15,7 @@ import dev.mesh.task.TasksException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -94,8 +90,8 @@ public final class TaskJson {
             .orElse(task);
     task = JsonFields.integer(root, "priority").map(task::priority).orElse(task);
     task = JsonFields.integer(root, "retries").map(task::retries).orElse(task);
-    task = time(root, "notBefore").map(task::notBefore).orElse(task);
-    task = time(root, "deadline").map(task::deadline).orElse(task);
+    task = JsonFields.time(root, "notBefore").map(task::notBefore).orElse(task);
+    task = JsonFields.time(root, "deadline").map(task::deadline).orElse(task);
     task = JsonFields.text(root, "group").map(task::group).orElse(task);
     task = JsonFields.text(root, "notify").map(TaskJson::url).map(task::notifyUrl).orElse(task);
     return limit(root, after(root, task));
@@ -192,22 +188,5 @@ public final class TaskJson {
     }
     throw Problem.invalid(
         "'placement' must be auction, hash or capability, not \"%s\"".formatted(text));
-  }
-
-  /** Reads a point in time, or a duration from now. */
-  private static Optional<Instant> time(JsonNode root, String name) {
-    return JsonFields.text(root, name)
-        .map(
-            text -> {
-              try {
-                return DurationText.parse(text)
-                    .map(fromNow -> Instant.now().plus(fromNow))
-                    .orElseGet(() -> Instant.parse(text));
-              } catch (DateTimeException | ArithmeticException e) {
-                throw Problem.invalid(
-                    "'%s' must be a duration like 20s or a time like 2030-01-31T12:00:00Z, not \"%s\""
-                        .formatted(name, text));
-              }
-            });
   }
 }

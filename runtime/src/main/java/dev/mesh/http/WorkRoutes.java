@@ -31,7 +31,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 final class WorkRoutes extends AllDirectives {
   private static final Set<String> CLAIM_FIELDS =
-      Set.of("worker", "kinds", "capabilities", "task", "max", "wait", "lease");
+      Set.of("worker", "kinds", "capabilities", "task", "max", "wait", "lease", "session");
 
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
 
@@ -65,17 +65,14 @@ final class WorkRoutes extends AllDirectives {
   private Claim claim(JsonNode json) {
     Json.refuseUnknownFields("a claim", json, CLAIM_FIELDS);
     return new Claim(
-        JsonFields.text(json, "worker").orElseThrow(() -> missing("worker", "\"worker\": \"a1\"")),
+        JsonFields.text(json, "worker").orElseThrow(() -> Problem.missing("worker", "\"a1\"")),
         Set.copyOf(JsonFields.texts(json, "kinds")),
         Set.copyOf(JsonFields.texts(json, "capabilities")),
         JsonFields.text(json, "task"),
         JsonFields.integer(json, "max").orElse(1),
         JsonFields.waitOf(json, settings.maxWait()).orElse(Duration.ZERO),
-        JsonFields.duration(json, "lease").orElse(DEFAULT_LEASE));
-  }
-
-  private static Problem missing(String name, String example) {
-    return Problem.invalid("'%s' is missing; add it, like %s".formatted(name, example));
+        JsonFields.duration(json, "lease").orElse(DEFAULT_LEASE),
+        JsonFields.text(json, "session"));
   }
 
   private static CompletionStage<TaskView> renew(TaskClaims claims, String id, JsonNode json) {
@@ -97,7 +94,7 @@ final class WorkRoutes extends AllDirectives {
 
   private static long token(JsonNode json) {
     return JsonFields.number(json, "token")
-        .orElseThrow(() -> missing("token", "\"token\": 17, from the claimed task"));
+        .orElseThrow(() -> Problem.missing("token", "17, from the claimed task"));
   }
 
   private static ArrayNode write(List<Claimed> tasks) {

@@ -1,5 +1,7 @@
 package dev.mesh.lock;
 
+import java.util.concurrent.CompletionStage;
+
 /**
  * A held lock. It can be lost, when this peer reaches no majority for the time-out of its session
  * ({@code mesh.locks.session-timeout}), or when the process freezes for that long. Thread-safe.
@@ -21,7 +23,12 @@ public interface Lease extends AutoCloseable {
    */
   void onLost(Runnable action);
 
-  /** Releases the lock. Returns at once; the mesh hears of it as soon as a majority is reached. */
+  /** Releases the lock. The stage completes when a majority knows of it. */
+  CompletionStage<Void> release();
+
+  /** Releases the lock without waiting. */
   @Override
-  void close();
+  default void close() {
+    release();
+  }
 }

@@ -28,4 +28,9 @@ public final class LockException extends RuntimeException {
   public Code code() {
     return code;
   }
+
+  public static LockException noSession(String session) {
+    return new LockException(
+        Code.NO_SESSION, "session '%s' has ended; open another one".formatted(session));
+  }
 }

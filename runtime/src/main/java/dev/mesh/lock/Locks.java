@@ -3,7 +3,10 @@ package dev.mesh.lock;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -16,7 +19,10 @@ public interface Locks {
   Duration LONGEST_TIMEOUT = Duration.ofMinutes(10);
 
   /** The maximum number of locks that {@link #list} returns. */
-  int MAX_LIST = 1_000;
+  int MAX_LIST = 10_000;
+
+  /** Returns the time-out of this peer's own session, {@code mesh.locks.session-timeout}. */
+  Duration defaultTimeout();
 
   /**
    * Opens a session and returns its id.
@@ -30,6 +36,9 @@ public interface Locks {
 
   /** Ends a session, and releases all that it holds. */
   CompletionStage<Void> close(String session);
+
+  /** Returns those of the sessions that have ended or never existed, by a linearizable read. */
+  CompletionStage<Set<String>> endedAmong(Collection<String> sessions);
 
   /**
    * Waits for a lock, for at most {@code wait}, and returns the fencing token. A session that has
@@ -51,4 +60,7 @@ public interface Locks {
 
   /** Returns the locks in use, in the order of their names, with their holders and waiters. */
   CompletionStage<List<LockView>> list();
+
+  /** Returns the holders and waiters of one lock; empty if it is free. */
+  CompletionStage<Optional<LockView>> find(String name);
 }

@@ -1,6 +1,7 @@
 package dev.mesh.lock;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -11,9 +12,12 @@ public interface MeshLock {
   String name();
 
   /**
-   * Waits for the lock, for at most {@code wait}; zero does not wait. Each call competes with all
-   * others, also with those of the same peer. The stage fails with {@link LockException}, and with
-   * {@code HELD} if others hold the lock for longer.
+   * Waits for the lock, for at most {@code wait}; zero does not wait. The stage fails with {@link
+   * LockException}, and with {@code HELD} if others hold the lock for longer. Cancelling the future
+   * takes the request back.
    */
   CompletionStage<Lease> acquire(Duration wait);
+
+  /** Waits like {@link #acquire}, but completes empty if others hold the lock for longer. */
+  CompletionStage<Optional<Lease>> tryAcquire(Duration wait);
 }

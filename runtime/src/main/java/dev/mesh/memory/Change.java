@@ -17,7 +17,7 @@ public record Change(Kind kind, String key, Optional<Long> revision, Optional<Ke
     PUT,
     /** The key was deleted. */
     DELETE,
-    /** The key was removed because its time to live has ended. */
+    /** The key was removed because its time to live or its session has ended. */
     EXPIRE,
     /**
      * The watch has missed changes and starts again: all existing entries follow, then {@link

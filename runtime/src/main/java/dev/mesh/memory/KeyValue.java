@@ -1,6 +1,6 @@
 package dev.mesh.memory;
 
-import dev.mesh.persistence.machine.memory.MemoryCommand;
+import dev.mesh.persistence.machine.memory.Lifetime;
 import dev.mesh.persistence.machine.memory.MemoryEntry;
 import dev.mesh.protocols.Bytes;
 import java.time.Instant;
@@ -11,14 +11,18 @@ import java.util.Optional;
  *
  * @param version 1 or more; grows with every write of the key
  * @param expires when the value will be removed; empty if it has no time to live
+ * @param session the session with which the value will be removed, if any
  */
-public record KeyValue(Bytes value, long version, Optional<Instant> expires) {
+public record KeyValue(
+    Bytes value, long version, Optional<Instant> expires, Optional<String> session) {
   public static KeyValue of(MemoryEntry stored) {
+    Lifetime lifetime = stored.lifetime();
     return new KeyValue(
         stored.value(),
         stored.version(),
-        stored.expiresAtMillis() == MemoryCommand.NEVER
-            ? Optional.empty()
-            : Optional.of(Instant.ofEpochMilli(stored.expiresAtMillis())));
+        lifetime.expires()
+            ? Optional.of(Instant.ofEpochMilli(lifetime.expiresAtMillis()))
+            : Optional.empty(),
+        lifetime.session());
   }
 }

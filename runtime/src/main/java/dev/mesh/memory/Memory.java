@@ -1,6 +1,7 @@
 package dev.mesh.memory;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
@@ -52,6 +53,22 @@ public interface Memory {
   /** Puts a copy of a value if the options allow it, and returns its version. */
   CompletionStage<Long> write(String key, byte[] value, WriteOptions options);
 
+  /**
+   * Makes all writes of a transaction at once, and returns the version of each new value by its
+   * key. If a comparison does not hold, nothing changes, and the stage fails with {@link
+   * MismatchException}. Keys and values together may be about as large as a single value.
+   */
+  CompletionStage<Map<String, Long>> commit(Transaction transaction);
+
+  /** The value of a counter, and the version of its key. */
+  record Counter(long value, long version) {}
+
+  /**
+   * Adds to a counter, and returns the sum. A counter is a value in decimal digits, and a missing
+   * key counts as 0. The entry keeps its time to live and its session.
+   */
+  CompletionStage<Counter> add(String key, long delta);
+
   /** Returns the value under a key, by a linearizable read. */
   default CompletionStage<Optional<KeyValue>> get(String key) {
     return get(key, Consistency.LINEARIZABLE);
@@ -81,8 +98,8 @@ public interface Memory {
    * state of every key always arrives. A watch that has missed changes starts again, see {@link
    * Change.Kind#RESTART}.
    *
-   * <p>The watch reads the nearest replica every {@code mesh.memory.watch-interval}. While no
-   * replica answers, the source waits.
+   * <p>A commit wakes the watch up; an idle watch costs no processor time. While no replica
+   * answers, the source waits.
    *
    * @param since the revision of an earlier change, to continue after it; empty to start
    */

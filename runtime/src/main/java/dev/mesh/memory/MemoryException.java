@@ -1,5 +1,6 @@
 package dev.mesh.memory;
 
+import dev.mesh.lock.LockException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import java.util.concurrent.CompletionException;
@@ -14,6 +15,10 @@ public class MemoryException extends RuntimeException {
     INVALID(400),
     /** The key has another version than expected: a {@link MismatchException}. */
     MISMATCH(412),
+    /** The session to which a value should be bound has ended. */
+    NO_SESSION(404),
+    /** The value is no whole number, or the sum would not fit into 64 bits. */
+    NO_COUNTER(409),
     /** The value or the key is too large. */
     TOO_LARGE(413),
     /**
@@ -76,6 +81,9 @@ public class MemoryException extends RuntimeException {
         case OVERLOADED -> new MemoryException(Code.TOO_MUCH, log.getMessage());
         case TOO_LARGE -> new MemoryException(Code.TOO_LARGE, log.getMessage());
       };
+    }
+    if (cause instanceof LockException) {
+      return new MemoryException(Code.UNAVAILABLE, cause.getMessage());
     }
     return cause instanceof RuntimeException known ? known : new CompletionException(cause);
   }

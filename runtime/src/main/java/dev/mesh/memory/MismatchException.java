@@ -4,6 +4,7 @@ package dev.mesh.memory;
 public final class MismatchException extends MemoryException {
   private static final long serialVersionUID = 1L;
 
+  private final String key;
   private final long current;
 
   /**
@@ -19,11 +20,16 @@ public final class MismatchException extends MemoryException {
             + ", and "
             + (expected == Memory.ABSENT ? "nothing" : "version " + expected)
             + " was expected; read it again and decide");
+    this.key = key;
     this.current = current;
   }
 
   /** Returns the present version of the key; {@link Memory#ABSENT} if it does not exist. */
   public long current() {
     return current;
+  }
+
+  public String key() {
+    return key;
   }
 }

@@ -6,16 +6,18 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The condition and the time to live of a write.
+ * The condition of a write, and the lifetime of its value.
  *
  * @param expected the version that the key must have, {@link Memory#ABSENT} if it must not exist;
  *     empty for any
  * @param ttl the time to live; empty for ever
+ * @param session the id of a session with which the value ends, if any
  */
-public record WriteOptions(OptionalLong expected, Optional<Duration> ttl) {
+public record WriteOptions(
+    OptionalLong expected, Optional<Duration> ttl, Optional<String> session) {
   /** Writes in any case, and for ever. */
   public static final WriteOptions ALWAYS =
-      new WriteOptions(OptionalLong.empty(), Optional.empty());
+      new WriteOptions(OptionalLong.empty(), Optional.empty(), Optional.empty());
 
   private static final Duration SHORTEST = Duration.ofMillis(1);
   private static final Duration LONGEST = Duration.ofDays(365_000);
@@ -41,11 +43,18 @@ public record WriteOptions(OptionalLong expected, Optional<Duration> ttl) {
   }
 
   public static WriteOptions ifVersion(long expected) {
-    return new WriteOptions(OptionalLong.of(expected), Optional.empty());
+    return new WriteOptions(OptionalLong.of(expected), Optional.empty(), Optional.empty());
   }
 
   /** Returns the same condition with a time to live. */
   public WriteOptions expiringIn(Duration life) {
-    return new WriteOptions(expected, Optional.of(life));
+    return new WriteOptions(expected, Optional.of(life), session);
+  }
+
+  /**
+   * Returns the same options for a value that is removed about a second after a session has ended.
+   */
+  public WriteOptions boundTo(String sessionId) {
+    return new WriteOptions(expected, ttl, Optional.of(sessionId));
   }
 }

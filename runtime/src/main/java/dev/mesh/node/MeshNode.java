@@ -85,6 +85,7 @@ public final class MeshNode implements AutoCloseable {
 
   private volatile Mesh mesh; // null while there is no actor system
   private volatile String waitReason = "the actor system is starting";
+  private volatile boolean isAborted;
   private HttpServer http;
 
   private MeshNode(
@@ -296,6 +297,12 @@ public final class MeshNode implements AutoCloseable {
     ended.handle((done, failure) -> null).join();
   }
 
+  /** Stops the peer like a crash: it hands nothing over. Returns when it has stopped. */
+  public void abort() {
+    isAborted = true;
+    close();
+  }
+
   /**
    * Returns how long to wait for {@link #close} before the process is halted. Halting then is safe:
    * the data on disk is always consistent, and the other peers know that this peer is stopping.
@@ -308,7 +315,7 @@ public final class MeshNode implements AutoCloseable {
     if (!stopping.getAndSet(true)) {
       lifecycle.execute(
           () -> {
-            shutDown(cause == null && settings.leaveOnStop());
+            shutDown(cause == null && !isAborted && settings.leaveOnStop());
             if (cause == null) {
               ended.complete(null);
             } else {
@@ -328,7 +335,10 @@ public final class MeshNode implements AutoCloseable {
     waitReason = "the peer is stopping";
     CompletionStage<Void> answered =
         http == null ? CompletableFuture.completedStage(null) : http.stop();
-    if (last != null) {
+    if (last != null && isAborted) {
+      last.system().terminate();
+      last.system().getWhenTerminated().toCompletableFuture().join();
+    } else if (last != null) {
       stop(last.system(), answered);
     }
     answered.toCompletableFuture().join();

@@ -1,6 +1,7 @@
 package dev.mesh.node;
 
 import dev.mesh.Mesh;
+import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
@@ -187,5 +188,10 @@ final class NodeApi implements MeshApi {
   @Override
   public Optional<Memory> memory(String namespace) {
     return node.mesh().map(mesh -> mesh.memory(namespace));
+  }
+
+  @Override
+  public Optional<Decisions> decisions() {
+    return tasks().flatMap(ready -> node.mesh()).map(Mesh::decisions);
   }
 }

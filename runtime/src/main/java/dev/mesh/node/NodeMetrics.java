@@ -6,6 +6,7 @@ import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireTraffic;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.gossip.LoadSummary;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -18,12 +19,13 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * The metrics of this peer: connectivity, latency, traffic, load, read-only periods and leader
- * changes. To add a metric, add it to one of the {@code add} methods.
+ * The metrics of this peer: connectivity, latency, traffic, load, decisions, read-only periods and
+ * leader changes. To add a metric, add it to one of the {@code add} methods.
  */
 final class NodeMetrics {
   private static final String NETWORK = "network";
   private static final String LOAD = "load";
+  private static final String CONSENSUS = "consensus";
   private static final double MILLIS = 1e-3;
   private static final double NANOS_PER_MILLI = 1e6;
   private static final double PERCENT = 100;
@@ -42,6 +44,35 @@ final class NodeMetrics {
   private void add(Mesh mesh) {
     add(mesh.state());
     add(WireTraffic.get(mesh.system()));
+    addDecisions(mesh.decisions().localCopies().stream().filter(it -> !it.isOpen()).toList());
+  }
+
+  private void addDecisions(List<Decision> ended) {
+    ended.stream()
+        .filter(it -> it.status() != Decision.Status.EXPIRED)
+        .mapToLong(it -> it.decidedAtMillis() - it.motion().proposedAtMillis())
+        .average()
+        .ifPresent(
+            millis ->
+                gauge(
+                    CONSENSUS,
+                    "decisionLatencyMs",
+                    "mesh_decision_latency_seconds",
+                    MILLIS,
+                    "Mean time from a proposal to its approval or rejection, over the kept decisions.",
+                    millis));
+    ended.stream()
+        .mapToDouble(it -> PERCENT * it.votes().size() / it.motion().voters().size())
+        .average()
+        .ifPresent(
+            percent ->
+                gauge(
+                    CONSENSUS,
+                    "voteParticipationPercent",
+                    "mesh_vote_participation_ratio",
+                    1 / PERCENT,
+                    "Mean share of the voters that have voted, over the kept decisions with an outcome.",
+                    percent));
   }
 
   private void add(PeerState state) {
@@ -187,7 +218,7 @@ final class NodeMetrics {
                     millis));
     metrics.add(
         new Metric(
-            "consensus",
+            CONSENSUS,
             "leaderChanges",
             "mesh_leader_changes_total",
             1,

@@ -47,10 +47,7 @@ final class NodeRegistry implements RegistryApi {
 
   private PeerId find(String text) {
     Set<PeerId> peers = mesh.state().directory().peers().keySet();
-    List<PeerId> found = peers.stream().filter(peer -> peer.value().equals(text)).toList();
-    if (found.isEmpty()) {
-      found = peers.stream().filter(peer -> peer.name().equals(text)).toList();
-    }
+    List<PeerId> found = mesh.state().directory().peersCalled(text);
     if (found.size() != 1) {
       String count = found.isEmpty() ? "no peer" : "more than one peer";
       throw new Problem(

@@ -8,6 +8,7 @@ import dev.mesh.groups.admin.DirectoryActor;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.RemoteGroupAdmin;
 import dev.mesh.groups.admin.ReplicaBalancer;
+import dev.mesh.groups.calls.CommitSignals;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.protocols.ClusterMembership;
@@ -99,7 +100,7 @@ final class GroupService {
     this.mesh = environment.mesh();
     this.members = environment.members();
     this.onDirectoryChanged = onDirectoryChanged;
-    this.replicaHost = new ReplicaHost(peer, lifecycle, tasks);
+    this.replicaHost = new ReplicaHost(peer, lifecycle, tasks, CommitSignals.get(system));
     this.manager = OpenCalls.get(system).open((why, uncertain) -> new IllegalStateException(why));
   }
 

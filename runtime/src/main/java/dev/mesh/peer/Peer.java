@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.decision.service.DecisionService;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.lock.service.LockService;
@@ -16,6 +17,7 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.statemachine.inmemory.ReplicatedGroups;
+import dev.mesh.statemachine.inmemory.ServiceGroup;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,7 @@ public final class Peer implements Extension {
   private final MemoryService memory;
   private final ReplicatedGroups replicatedGroups;
   private final LockService locks;
+  private final DecisionService decisions;
 
   private Peer(ActorSystem<?> system) {
     this.calls = OpenCalls.get(system);
@@ -67,29 +70,41 @@ public final class Peer implements Extension {
     this.state = updates.state();
     this.events = eventsOf(system);
     ReplicatedLogExtension logs = ReplicatedLogExtension.get(system);
+    this.replicatedGroups =
+        new ReplicatedGroups(system, settings.replication().groupTimeout(), state::group);
+    this.locks = new LockService(system, serviceGroup(system, LockService.GROUP), self.value());
     this.memory =
         new MemoryService(
-            system, settings.memory(), new SessionedLog(logs::log), InstantSource.system());
+            system, settings.memory(), new SessionedLog(logs::log), locks, InstantSource.system());
+    this.decisions =
+        new DecisionService(
+            system,
+            new DecisionService.Environment(
+                state,
+                lifecycle.ready(),
+                serviceGroup(system, DecisionService.GROUP),
+                gossip,
+                settings.protocols().gossipInterval(),
+                store));
     this.guardian =
         system.systemActorOf(
             PeerGuardian.create(
                 new PeerGuardian.Environment(
-                    settings, store, memory, updates, events, gossip, lifecycle)),
+                    settings, store, memory, locks, updates, events, gossip, lifecycle)),
             PeerRefs.guardian(incarnation),
             Props.empty());
     retireAtShutdown(CoordinatedShutdown.get(system));
-    this.replicatedGroups =
-        new ReplicatedGroups(system, settings.replication().groupTimeout(), state::group);
-    this.locks =
-        new LockService(
-            system,
-            replicatedGroups,
-            () -> lifecycle.ready().thenCompose(tasks -> logs.available()),
-            self.value());
     system.systemActorOf(
-        ExpiryKeeper.create(settings.memory(), logs::log, state::groupsLed, InstantSource.system()),
+        ExpiryKeeper.create(
+            settings.memory(),
+            new ExpiryKeeper.Environment(
+                logs::log, locks, state::groupsLed, InstantSource.system())),
         "mesh-memory",
         Props.empty());
+  }
+
+  private ServiceGroup serviceGroup(ActorSystem<?> system, String name) {
+    return new ServiceGroup(name, system, replicatedGroups, state::directory);
   }
 
   /** Returns the event log that the process shares with this actor system, or else a new one. */
@@ -167,6 +182,10 @@ public final class Peer implements Extension {
 
   public LockService locks() {
     return locks;
+  }
+
+  public DecisionService decisions() {
+    return decisions;
   }
 
   public ReplicatedGroups replicatedGroups() {

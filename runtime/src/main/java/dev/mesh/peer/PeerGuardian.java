@@ -3,6 +3,7 @@ package dev.mesh.peer;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.ClusterMembership;
 import dev.mesh.peer.protocols.DiscoveryActor;
@@ -97,6 +98,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
       MeshSettings settings,
       Store store,
       MemoryService memory,
+      LockService sessions,
       PeerUpdates updates,
       MeshEvents events,
       GossipHub gossip,
@@ -256,6 +258,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
             getContext().getSystem(),
             settings,
             environment.memory(),
+            environment.sessions(),
             peer,
             this::workerLiveness,
             protocols.recorder());

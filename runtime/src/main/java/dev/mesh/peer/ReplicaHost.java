@@ -2,6 +2,7 @@ package dev.mesh.peer;
 
 import dev.mesh.events.MeshEvent;
 import dev.mesh.groups.ReplicaManager;
+import dev.mesh.groups.calls.CommitSignals;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.state.PeerUpdate.ReplicaChanged;
 import dev.mesh.peer.state.PeerUpdate.ReplicaRemoved;
@@ -18,9 +19,11 @@ final class ReplicaHost implements ReplicaManager.Host {
   private final PeerContext peer;
   private final PeerLifecycle lifecycle;
   private final TaskService tasks;
+  private final CommitSignals commits;
   private volatile Optional<CompletableFuture<Void>> retirement = Optional.empty();
 
-  ReplicaHost(PeerContext peer, PeerLifecycle lifecycle, TaskService tasks) {
+  ReplicaHost(PeerContext peer, PeerLifecycle lifecycle, TaskService tasks, CommitSignals commits) {
+    this.commits = commits;
     this.tasks = tasks;
     this.peer = peer;
     this.lifecycle = lifecycle;
@@ -36,6 +39,7 @@ final class ReplicaHost implements ReplicaManager.Host {
     Optional<GroupStatus> before = peer.state().group(status.group());
     peer.updates().publish(new ReplicaChanged(status));
     tasks.onStatus(status);
+    commits.onReplicaChanged(status.group());
     boolean sameLeader =
         before
             .filter(it -> it.term() == status.term() && it.leader().equals(status.leader()))
@@ -52,6 +56,7 @@ final class ReplicaHost implements ReplicaManager.Host {
   @Override
   public void onReplicaGone(GroupId group) {
     peer.updates().publish(new ReplicaRemoved(group));
+    commits.onReplicaGone(group);
   }
 
   @Override

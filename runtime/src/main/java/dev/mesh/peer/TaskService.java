@@ -3,6 +3,7 @@ package dev.mesh.peer;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.groups.link.ServiceMessages;
+import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.persistence.OpenCalls;
@@ -62,6 +63,7 @@ final class TaskService {
   private final ActorSystem<?> system;
   private final MeshSettings settings;
   private final MemoryService memory;
+  private final LockService sessions;
   private final PeerContext peer;
   private final ReputationRecorder recorder;
   private final ServiceMessages messages = new ServiceMessages();
@@ -81,12 +83,14 @@ final class TaskService {
       ActorSystem<?> system,
       MeshSettings settings,
       MemoryService memory,
+      LockService sessions,
       PeerContext peer,
       Supplier<WorkerLiveness> present,
       ReputationRecorder recorder) {
     this.system = system;
     this.settings = settings;
     this.memory = memory;
+    this.sessions = sessions;
     this.peer = peer;
     this.recorder = recorder;
     TaskSettings tasks = settings.tasks();
@@ -129,7 +133,7 @@ final class TaskService {
 
   /** Returns the service that works beside a replica of the ledger while it leads. */
   LeaderService leaderService(TaskMachine machine) {
-    return node.createDeskHost(machine);
+    return node.createDeskHost(machine, sessions);
   }
 
   /**
@@ -149,7 +153,8 @@ final class TaskService {
         new MeshTasks.Mesh(
             () -> peer.state().directory().ledger(),
             ReplicatedLogExtension.get(system)::log,
-            peer.state()::refusal);
+            peer.state()::refusal,
+            sessions);
     Tasks tasks = new MeshTasks(mesh, node, handlers, OpenCalls.get(system), settings.tasks());
     Schedules schedules = new Schedules(tasks, memory.namespace(Schedules.NAMESPACE));
     tasks.handle(ScheduleKind.NAME, new ScheduleKind(tasks, schedules));

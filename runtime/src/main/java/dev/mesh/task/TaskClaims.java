@@ -10,9 +10,9 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Lets programs outside the mesh run its tasks, whatever language they are written in. A program
- * holds a task under a lease, which its calls renew. When the lease ends, the mesh awards the task
- * again. Each award has a fencing token; calls with an older token fail with {@code CONFLICT}.
- * Thread-safe.
+ * holds its tasks under a session, which its calls renew. When the session ends, the mesh awards
+ * the tasks again. Each award has a fencing token; calls with an older token fail with {@code
+ * CONFLICT}. Thread-safe.
  */
 public interface TaskClaims {
 
@@ -23,7 +23,7 @@ public interface TaskClaims {
   CompletionStage<List<Claimed>> claim(Claim claim);
 
   /**
-   * Renews the lease of a task, and returns the task.
+   * Renews the session under which a task is held, and returns the task.
    *
    * @param progress a note for people who look at the task; empty to keep the one before
    */
@@ -44,7 +44,9 @@ public interface TaskClaims {
    * @param task the only task that it wants, whatever its kind; such a claim does not wait
    * @param max the maximum number of tasks to get, 1 to {@value #MAX_TASKS}
    * @param maxWait how long to wait for a task
-   * @param lease how long the program may be silent while it holds a task: 1 second to 1 hour
+   * @param lease the time-out of the session that the mesh opens for this claim: 1 second to 1 hour
+   * @param session a session of the program that holds the tasks instead; {@code lease} then has no
+   *     effect
    */
   record Claim(
       String worker,
@@ -53,7 +55,8 @@ public interface TaskClaims {
       Optional<String> task,
       int max,
       Duration maxWait,
-      Duration lease) {
+      Duration lease,
+      Optional<String> session) {
     private static final int MAX_TASKS = 100;
     private static final Duration MIN_LEASE = Duration.ofSeconds(1);
     private static final Duration MAX_LEASE = Duration.ofHours(1);

@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -89,6 +90,14 @@ public interface Tasks {
    * failed is returned unchanged.
    */
   CompletionStage<TaskView> retry(String id);
+
+  /**
+   * Awards a waiting task to a certain peer, and returns the task. This overrules the task's
+   * placement, capabilities and start time, and a pause of its kind. A task that does not wait
+   * stays as it is. The stage fails with {@code CONFLICT} if the peer cannot run the task, or if
+   * the task waits for another task, a signal or its limit.
+   */
+  CompletionStage<TaskView> assign(String id, PeerId peer);
 
   /**
    * Sends a signal to a task, whose handler gets it by {@link DurableSteps#signal}, now or later.

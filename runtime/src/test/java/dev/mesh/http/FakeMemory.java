@@ -8,11 +8,13 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.MismatchException;
+import dev.mesh.memory.Transaction;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.protocols.Bytes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -57,7 +59,7 @@ public final class FakeMemory implements Memory {
           check(key, how.expected().orElse(current(key)));
           revision++;
           Optional<Instant> expires = how.ttl().map(Instant.EPOCH::plus);
-          entries.put(key, new KeyValue(Bytes.wrap(value), revision, expires));
+          entries.put(key, new KeyValue(Bytes.wrap(value), revision, expires, how.session()));
           return revision;
         });
   }
@@ -79,6 +81,16 @@ public final class FakeMemory implements Memory {
           check(key, expected);
           return entries.remove(key) != null;
         });
+  }
+
+  @Override
+  public CompletionStage<Map<String, Long>> commit(Transaction transaction) {
+    throw new AssertionError("test transactions with a real peer");
+  }
+
+  @Override
+  public CompletionStage<Counter> add(String key, long delta) {
+    throw new AssertionError("test counters with a real peer");
   }
 
   private long current(String key) {

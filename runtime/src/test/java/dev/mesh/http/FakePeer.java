@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
@@ -152,6 +153,11 @@ public final class FakePeer implements MeshApi, AutoCloseable {
   @Override
   public Optional<Tasks> tasks() {
     return mode == PeerMode.STARTING ? Optional.empty() : Optional.of(tasks);
+  }
+
+  @Override
+  public Optional<Decisions> decisions() {
+    return Optional.empty();
   }
 
   @Override

@@ -205,6 +205,11 @@ public final class FakeTasks implements Tasks {
   }
 
   @Override
+  public CompletionStage<TaskView> assign(String id, PeerId peer) {
+    throw new AssertionError("no route assigns tasks");
+  }
+
+  @Override
   public TaskClaims claims() {
     throw new UnsupportedOperationException("a fake has no tasks that wait for a program");
   }

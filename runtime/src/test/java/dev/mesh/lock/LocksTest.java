@@ -3,20 +3,29 @@ package dev.mesh.lock;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.MeshOfOne;
 import dev.mesh.lock.LockException.Code;
+import dev.mesh.memory.Memory;
+import dev.mesh.memory.MemoryException;
+import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import org.apache.pekko.coordination.lease.javadsl.LeaseProvider;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -120,6 +129,103 @@ class LocksTest {
       assertTrue(held.isHeld());
       assertEquals(session, views("long").get(0).holders().get(0).session());
     }
+  }
+
+  @Test
+  void aSessionKeepsALockUntilItsLastLeaseIsClosed() {
+    try (Session session = get(app.mesh().openSession("nested", LONG))) {
+      Lease blocker = get(app.mesh().lock("nested").acquire(LONG));
+      CompletionStage<Lease> first = session.lock("nested").acquire(LONG);
+      CompletionStage<Lease> second = session.lock("nested").acquire(LONG);
+      blocker.close();
+      assertEquals(get(first).token(), get(second).token());
+      Lease third = get(session.lock("nested").acquire(Duration.ZERO));
+
+      get(get(first).release());
+      get(get(first).release());
+      get(get(second).release());
+      assertTrue(third.isHeld());
+      assertEquals(Optional.empty(), get(app.mesh().lock("nested").tryAcquire(Duration.ZERO)));
+
+      third.close();
+      await().until(() -> views("nested").isEmpty());
+    }
+  }
+
+  @Test
+  void aSessionThatOthersEndLosesItsLocksAndKeys() throws InterruptedException {
+    Session session = get(app.mesh().openSession("doomed", Duration.ofSeconds(6)));
+    Lease lease = get(session.lock("doomed").acquire(LONG));
+    CountDownLatch lost = new CountDownLatch(1);
+    lease.onLost(lost::countDown);
+    Memory memory = app.mesh().memory("live");
+    WriteOptions bound = WriteOptions.ALWAYS.boundTo(session.id());
+    get(memory.write("doomed", new byte[0], bound));
+
+    get(locks.close(session.id()));
+
+    lost.await();
+    assertFalse(lease.isHeld());
+    assertEquals(Code.NO_SESSION, refusal(session.lock("doomed").acquire(LONG)));
+    await().until(() -> get(memory.get("doomed")).isEmpty());
+    Throwable late =
+        assertThrows(
+            CompletionException.class, () -> get(memory.write("late", new byte[0], bound)));
+    assertEquals(MemoryException.Code.NO_SESSION, ((MemoryException) late.getCause()).code());
+  }
+
+  @Test
+  void thePeerOpensAnotherSessionAfterItsOwnHasEnded() {
+    Session first = get(app.mesh().session());
+    first.close();
+    assertTrue(first.isAlive(), "no user may end the session that all share");
+    get(locks.close(first.id()));
+    await().until(() -> !first.isAlive());
+    assertNotEquals(first.id(), get(app.mesh().session()).id());
+  }
+
+  @Test
+  void candidatesLeadInTurnAndWatchersSeeIt() {
+    SinkQueueWithCancel<Optional<Election.Leader>> watch =
+        app.mesh().election("boss").watch().runWith(Sink.queue(), app.system());
+    assertEquals(Optional.empty(), get(watch.pull()).orElseThrow());
+    try (Session ada = get(app.mesh().openSession("ada", LONG));
+        Session bob = get(app.mesh().openSession("bob", LONG))) {
+      Lease first = get(ada.election("boss").campaign());
+      CompletionStage<Lease> second = bob.election("boss").campaign();
+      assertEquals(
+          Optional.of(new Election.Leader("ada", first.token())), get(watch.pull()).orElseThrow());
+      await().until(() -> views("election/boss").get(0).waiting().size() == 1);
+
+      first.close();
+      assertEquals(
+          Optional.of(new Election.Leader("bob", get(second).token())),
+          get(watch.pull()).orElseThrow());
+    }
+    watch.cancel();
+  }
+
+  @Test
+  void pekkosLeaseHasOneOwnerAtATime() {
+    LeaseProvider leases = LeaseProvider.get(app.system());
+    var ada = leases.getLease("shard of #1", "mesh.coordination.lease", "ada");
+    var bob = leases.getLease("shard of #1", "mesh.coordination.lease", "bob");
+    var similar = leases.getLease("shard of $1", "mesh.coordination.lease", "bob");
+
+    assertTrue(get(ada.acquire()));
+    assertTrue(get(ada.acquire()));
+    assertFalse(get(bob.acquire()));
+    assertTrue(get(similar.acquire()));
+
+    assertTrue(get(ada.release()));
+    assertFalse(ada.checkLease());
+    CompletableFuture<Optional<Throwable>> lost = new CompletableFuture<>();
+    assertTrue(get(bob.acquire(lost::complete)));
+
+    assertTrue(get(bob.acquire()), "this call keeps the callback");
+    get(locks.close(get(app.mesh().session()).id()));
+    get(lost);
+    assertFalse(bob.checkLease());
   }
 
   @Test

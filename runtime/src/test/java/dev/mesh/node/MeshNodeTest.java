@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.cli.client.Ports;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.MeshApi;
@@ -16,7 +17,6 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
-import dev.mesh.testing.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

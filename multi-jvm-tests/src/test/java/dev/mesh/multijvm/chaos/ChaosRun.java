@@ -9,9 +9,10 @@ import dev.mesh.multijvm.history.HistoryRecorder;
 import dev.mesh.multijvm.history.LinearizabilityChecker;
 import dev.mesh.multijvm.history.Operation;
 import dev.mesh.multijvm.history.Verdict;
-import dev.mesh.multijvm.testkit.PeerAddress;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TestMesh;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.testkit.PeerAddress;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -113,7 +114,7 @@ final class ChaosRun {
   private static void awaitProgress(MemoryLoad load, List<Integer> peers) {
     long[] before = peers.stream().mapToLong(load::written).toArray();
     await("writes through the peers " + peers)
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .pollDelay(MIN_DURATION)
         .pollInterval(POLL_INTERVAL)
         .failFast(load::check)
@@ -130,7 +131,7 @@ final class ChaosRun {
       int client = CLIENTS + peer;
       for (String key : keys) {
         await("a read through " + mesh.peer(peer).name())
-            .atMost(PeerProcess.TIMEOUT)
+            .atMost(TestPeer.TIMEOUT)
             .pollInterval(POLL_INTERVAL)
             .until(() -> read(http, recorder, client, address, key));
       }

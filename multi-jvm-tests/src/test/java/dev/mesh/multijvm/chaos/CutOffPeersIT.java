@@ -1,8 +1,8 @@
 package dev.mesh.multijvm.chaos;
 
-import dev.mesh.multijvm.testkit.IsolatedRun;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.VirtualNetwork;
+import dev.mesh.multijvm.support.IsolatedRun;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.VirtualNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.mesh.multijvm.chaos;
 
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TestMesh;
-import dev.mesh.multijvm.testkit.VirtualNetwork;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.multijvm.support.VirtualNetwork;
+import dev.mesh.testkit.PeerProcess;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -27,7 +27,7 @@ interface Fault {
   static Fault kill(TestMesh mesh) {
     return leader -> {
       PeerProcess peer = mesh.peer(leader);
-      peer.kill9();
+      peer.kill();
       return new Injected(peer.name() + " is killed", others(mesh, leader), true, peer::start);
     };
   }

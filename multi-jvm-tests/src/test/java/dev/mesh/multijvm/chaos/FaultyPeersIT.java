@@ -7,9 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.testkit.PeerAddress;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TestMesh;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.testkit.PeerAddress;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +66,7 @@ class FaultyPeersIT {
               () -> http.send(late, new Call.CompareAndSet("x", first.version(), "late")));
       leaders.await(leaders.others(frozen), frozen);
       await()
-          .atMost(PeerProcess.TIMEOUT)
+          .atMost(TestPeer.TIMEOUT)
           .until(
               () -> http.send(live, new Call.Put("x", "second")), Answer.Written.class::isInstance);
       assertFalse(toFrozen.isDone(), "the peer resumed too early");
@@ -78,7 +79,7 @@ class FaultyPeersIT {
         // A peer that has just resumed may refuse reads for a while.
         Answer read =
             await()
-                .atMost(PeerProcess.TIMEOUT)
+                .atMost(TestPeer.TIMEOUT)
                 .until(
                     () -> http.send(peer.address(), new Call.Get("x")),
                     Answer.Found.class::isInstance);

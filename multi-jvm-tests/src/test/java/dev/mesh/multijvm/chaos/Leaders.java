@@ -1,10 +1,10 @@
 package dev.mesh.multijvm.chaos;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.multijvm.testkit.PeerProcess;
-import dev.mesh.multijvm.testkit.TestMesh;
+import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.persistence.Slices;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.testkit.TestPeer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,7 @@ final class Leaders {
    */
   int await(List<Integer> peers, int not) {
     return Awaitility.await("the peers " + peers + " report one leader other than " + not)
-        .atMost(PeerProcess.TIMEOUT)
+        .atMost(TestPeer.TIMEOUT)
         .pollInterval(POLL_INTERVAL)
         .until(() -> named(peers), leader -> leader != NONE && leader != not);
   }

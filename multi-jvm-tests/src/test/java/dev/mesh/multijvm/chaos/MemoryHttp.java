@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.testkit.PeerAddress;
+import dev.mesh.testkit.PeerAddress;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpClient;

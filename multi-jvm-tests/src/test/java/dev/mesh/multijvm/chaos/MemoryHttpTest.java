@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.mesh.cli.client.Ports;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.testkit.PeerAddress;
-import dev.mesh.testing.Ports;
+import dev.mesh.testkit.PeerAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

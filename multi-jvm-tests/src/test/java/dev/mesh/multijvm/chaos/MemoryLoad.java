@@ -3,7 +3,7 @@ package dev.mesh.multijvm.chaos;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
 import dev.mesh.multijvm.history.HistoryRecorder;
-import dev.mesh.multijvm.testkit.PeerAddress;
+import dev.mesh.testkit.PeerAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -54,7 +54,7 @@ final class GroupLog implements LogWriter {
         Durability.SYNCED,
         failure -> {
           if (failure == null) {
-            // Not synced: if a crash undoes it, the next compaction repeats it.
+            // The deletion is not synced: if it is lost in a crash, the next compaction repeats it.
             dropFront.ifPresent(it -> store.write(it, Durability.ORDERED, ignored -> {}));
           }
           callback.done(failure);
@@ -67,8 +67,8 @@ final class GroupLog implements LogWriter {
   }
 
   /**
-   * Returns the deletion of the front that {@code mark} made obsolete: all batches before the first
-   * that has an entry after the mark, but never {@code markBatch}, which repeats term and vote.
+   * Returns a write that deletes the oldest batches, as long as the snapshot at {@code mark} covers
+   * all their entries. Keeps {@code markBatch}, which repeats the term and the vote.
    */
   private Batch dropFront(SnapshotMark mark, long markBatch) {
     while (onDisk.peekFirst().number() < markBatch

@@ -88,7 +88,7 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /** The folder format that this program reads and writes. */
-  static final int FORMAT = 2;
+  static final int FORMAT = 3;
 
   private static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.UTF_8);
   static final String FILES = "db";

@@ -176,4 +176,13 @@ public record Directory(
   public static Directory fromBytes(Bytes bytes) {
     return DirectoryCodec.read(bytes);
   }
+
+  /** Returns the registered peer with this id, or else all peers with this name. */
+  public List<PeerId> peersCalled(String idOrName) {
+    List<PeerId> byId =
+        peers.keySet().stream().filter(peer -> peer.value().equals(idOrName)).toList();
+    return byId.isEmpty()
+        ? peers.keySet().stream().filter(peer -> peer.name().equals(idOrName)).toList()
+        : byId;
+  }
 }

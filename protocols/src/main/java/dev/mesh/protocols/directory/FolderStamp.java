@@ -14,8 +14,8 @@ import java.util.OptionalLong;
  * <p>Each folder has a stamp, a number that grows at every start and then at intervals. A new stamp
  * is written to the folder first and recorded in the {@link Directory} second, so a crash between
  * the two does not make a good folder look old. At start, the peer records the stamp that it finds.
- * Group 0 refuses it if a later stamp is recorded, and {@link Directory#objection} makes all other
- * peers ignore this one.
+ * If the directory (group 0) has a later stamp, it refuses the older one, and {@link
+ * Directory#objection} makes all other peers ignore this peer.
  *
  * <p>A copy that is newer than the last recorded stamp is not detected.
  *

@@ -2,14 +2,12 @@ package dev.mesh.protocols.locks;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * A request of a session for a lock, granted or waiting.
  *
  * @param token the fencing token; 0 while the request waits
- * @param at the time of the request, for people
+ * @param at the time of the request in milliseconds since the epoch, for display
  */
 public record Claim(String session, long request, int permits, long token, long at) {
   boolean is(String ofSession, long number) {
@@ -30,14 +28,6 @@ public record Claim(String session, long request, int permits, long token, long 
 
   void writeTo(BinaryWriter out) {
     out.text(session).i64(request).i32(permits).i64(token).i64(at);
-  }
-
-  static List<Claim> readAll(BinaryReader in) {
-    List<Claim> claims = new ArrayList<>();
-    for (int left = in.count(); left > 0; left--) {
-      claims.add(readFrom(in));
-    }
-    return claims;
   }
 
   static Claim readFrom(BinaryReader in) {

@@ -81,16 +81,13 @@ final class Lock {
   }
 
   void writeTo(BinaryWriter out) {
-    out.i32(all).i32(holders.size());
-    holders.forEach(claim -> claim.writeTo(out));
-    out.i32(waiting.size());
-    waiting.forEach(claim -> claim.writeTo(out));
+    out.i32(all).list(holders, Claim::writeTo).list(waiting, Claim::writeTo);
   }
 
   static Lock readFrom(BinaryReader in) {
     Lock lock = new Lock(in.i32());
-    lock.holders.addAll(Claim.readAll(in));
-    lock.waiting.addAll(Claim.readAll(in));
+    lock.holders.addAll(in.list(Claim::readFrom));
+    lock.waiting.addAll(in.list(Claim::readFrom));
     return lock;
   }
 }

@@ -11,7 +11,7 @@ import dev.mesh.protocols.Bytes;
  * @param why the reason for a refusal, for people
  */
 public record LockAnswer(Outcome outcome, long token, String why) {
-  /** What has become of the command. The order is part of the binary form. */
+  /** The outcome of a command. The order is part of the binary form. */
   public enum Outcome {
     DONE,
     /** The session holds the lock. */

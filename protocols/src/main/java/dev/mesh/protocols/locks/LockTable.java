@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 public final class LockTable {
   static final int MAX_SESSIONS = 10_000;
-  static final int MAX_LOCKS_PER_SESSION = 1_000;
+  static final int MAX_LOCKS_PER_SESSION = 10_000;
   static final int MAX_CLAIMS = 10_000;
 
   /** The number of ended requests that a session remembers. */
@@ -116,8 +116,12 @@ public final class LockTable {
     if (sessions.size() >= MAX_SESSIONS && !sessions.containsKey(command.session())) {
       return LockAnswer.full(MAX_SESSIONS + " sessions are open");
     }
-    sessions.computeIfAbsent(
-        command.session(), any -> new Session(command.owner(), command.timeoutMillis()));
+    Session known =
+        sessions.putIfAbsent(
+            command.session(), new Session(command.owner(), command.timeoutMillis()));
+    if (known != null) {
+      known.renewals++; // the owner counts its lease from the repeated command
+    }
     return LockAnswer.DONE;
   }
 
@@ -225,20 +229,36 @@ public final class LockTable {
     return sessions.keySet().stream().map(id -> session(id).orElseThrow()).toList();
   }
 
-  /** Returns the locks in use whose names are greater than {@code after}, in order. */
-  public List<LockView> locksAfter(String after, int limit) {
-    return locks.tailMap(after + "\0").entrySet().stream()
-        .limit(limit)
-        .map(entry -> view(entry.getKey(), entry.getValue()))
-        .toList();
+  /**
+   * Returns the next locks in use after a name, in the order of their names. The list fits into one
+   * message between peers, and is empty only if no lock follows.
+   */
+  public List<LockView> locksAfter(String after) {
+    List<LockView> page = new ArrayList<>();
+    int claims = 0;
+    for (String name : locks.tailMap(after + "\0").keySet()) {
+      LockView view = lock(name).orElseThrow();
+      claims += view.claims();
+      if (claims > 2 * LockView.MAX_CLAIMS) {
+        break;
+      }
+      page.add(view);
+    }
+    return page;
+  }
+
+  /** Returns a lock; empty if nobody holds it. */
+  public Optional<LockView> lock(String name) {
+    return Optional.ofNullable(locks.get(name)).map(lock -> view(name, lock));
   }
 
   private LockView view(String name, Lock lock) {
+    List<Claim> holders = lock.holders().stream().limit(LockView.MAX_CLAIMS).toList();
+    List<Claim> waiting = lock.waiting().stream().limit(LockView.MAX_CLAIMS).toList();
     Map<String, String> owners = new TreeMap<>();
-    lock.holders().forEach(it -> owners.put(it.session(), sessions.get(it.session()).owner));
-    lock.waiting().forEach(it -> owners.put(it.session(), sessions.get(it.session()).owner));
-    return new LockView(
-        name, lock.all, List.copyOf(lock.holders()), List.copyOf(lock.waiting()), owners);
+    Stream.concat(holders.stream(), waiting.stream())
+        .forEach(claim -> owners.put(claim.session(), sessions.get(claim.session()).owner));
+    return new LockView(name, lock.all, holders, waiting, owners);
   }
 
   // ---- snapshots
@@ -248,10 +268,7 @@ public final class LockTable {
     sessions.forEach(
         (id, session) -> {
           out.text(id).text(session.owner).i64(session.timeoutMillis).i64(session.renewals);
-          out.i32(session.locks.size());
-          session.locks.forEach(out::text);
-          out.i32(session.ended.size());
-          session.ended.forEach(out::i64);
+          out.texts(session.locks).list(session.ended, (request, to) -> to.i64(request));
         });
     out.i32(locks.size());
     locks.forEach((name, lock) -> lock.writeTo(out.text(name)));
@@ -266,12 +283,8 @@ public final class LockTable {
       String id = in.text();
       Session session = new Session(in.text(), in.i64());
       session.renewals = in.i64();
-      for (int names = in.count(); names > 0; names--) {
-        session.locks.add(in.text());
-      }
-      for (int numbers = in.count(); numbers > 0; numbers--) {
-        session.ended.add(in.i64());
-      }
+      session.locks.addAll(in.texts());
+      session.ended.addAll(in.list(BinaryReader::i64));
       table.sessions.put(id, session);
     }
     for (int left = in.count(); left > 0; left--) {

@@ -2,14 +2,15 @@ package dev.mesh.protocols.locks;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A lock for people.
+ * The holders and waiters of a lock.
  *
+ * @param holders the first {@value #MAX_CLAIMS} holders
+ * @param waiting the first {@value #MAX_CLAIMS} waiters, in their order
  * @param owners the owner of each session in {@code holders} and {@code waiting}
  */
 public record LockView(
@@ -18,31 +19,28 @@ public record LockView(
     List<Claim> holders,
     List<Claim> waiting,
     Map<String, String> owners) {
-  public static void writeAll(List<LockView> views, BinaryWriter out) {
-    out.i32(views.size());
-    for (LockView view : views) {
-      out.text(view.name).i32(view.permits).i32(view.holders.size());
-      view.holders.forEach(claim -> claim.writeTo(out));
-      out.i32(view.waiting.size());
-      view.waiting.forEach(claim -> claim.writeTo(out));
-      out.i32(view.owners.size());
-      view.owners.forEach((session, owner) -> out.text(session).text(owner));
-    }
+  /** Keeps a view small enough for one message between peers. */
+  static final int MAX_CLAIMS = 200;
+
+  int claims() {
+    return holders.size() + waiting.size();
   }
 
-  public static List<LockView> readAll(BinaryReader in) {
-    List<LockView> views = new ArrayList<>();
+  public void writeTo(BinaryWriter out) {
+    out.text(name).i32(permits).list(holders, Claim::writeTo).list(waiting, Claim::writeTo);
+    out.list(owners.entrySet(), (owner, to) -> to.text(owner.getKey()).text(owner.getValue()));
+  }
+
+  public static LockView readFrom(BinaryReader in) {
+    return new LockView(
+        in.text(), in.i32(), in.list(Claim::readFrom), in.list(Claim::readFrom), readOwners(in));
+  }
+
+  private static Map<String, String> readOwners(BinaryReader in) {
+    Map<String, String> owners = new TreeMap<>();
     for (int left = in.count(); left > 0; left--) {
-      String name = in.text();
-      int permits = in.i32();
-      List<Claim> holders = Claim.readAll(in);
-      List<Claim> waiting = Claim.readAll(in);
-      Map<String, String> owners = new TreeMap<>();
-      for (int sessions = in.count(); sessions > 0; sessions--) {
-        owners.put(in.text(), in.text());
-      }
-      views.add(new LockView(name, permits, holders, waiting, owners));
+      owners.put(in.text(), in.text());
     }
-    return views;
+    return owners;
   }
 }

@@ -11,6 +11,8 @@ public final class SessionLease {
   /** The margin for clocks that run at different speeds, as a part of the time-out. */
   private static final int MARGIN = 10;
 
+  private static final int RENEWALS = 6;
+
   /**
    * A moment by both clocks of a machine. While the machine sleeps, only the wall clock goes on.
    */
@@ -40,6 +42,11 @@ public final class SessionLease {
     if (sentAt.monotonicMillis() > renewedAt.monotonicMillis()) {
       renewedAt = sentAt;
     }
+  }
+
+  /** Returns the time between two renewals. Several renewals may fail before the lease ends. */
+  public long renewalIntervalMillis() {
+    return trustedMillis / RENEWALS;
   }
 
   public boolean isValid(Moment now) {

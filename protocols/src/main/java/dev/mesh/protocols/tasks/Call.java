@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
@@ -34,7 +35,7 @@ public sealed interface Call {
       return new GetGroup(it.number(), it.group(), Math.max(0, it.waitMillis() - millis));
     } else if (this instanceof Claim it) {
       long left = Math.max(0, it.waitMillis() - millis);
-      return new Claim(it.number(), it.worker(), it.wanted(), left, true);
+      return new Claim(it.number(), it.worker(), it.wanted(), left, it.ownsSession(), true);
     }
     return this;
   }
@@ -71,9 +72,16 @@ public sealed interface Call {
    * task, or after {@code waitMillis}. A claim for a certain task is answered at once.
    *
    * @param worker the program's name, with the number of this call as the incarnation
+   * @param ownsSession whether the worker's session was opened for this claim alone
    * @param repeated whether an earlier answer may have been lost
    */
-  record Claim(long number, WorkerId worker, Wanted wanted, long waitMillis, boolean repeated)
+  record Claim(
+      long number,
+      WorkerId worker,
+      Wanted wanted,
+      long waitMillis,
+      boolean ownsSession,
+      boolean repeated)
       implements Call {}
 
   /**
@@ -91,8 +99,11 @@ public sealed interface Call {
     }
   }
 
-  /** Extends the lease of a claimed task, and may report progress. */
-  record Renew(long number, String id, long token, Optional<String> progress) implements Call {}
+  /** Awards a waiting task to a certain peer. */
+  record Assign(long number, String id, PeerId peer) implements Call {}
+
+  /** Asks whether a program still holds a claimed task, and may report progress. */
+  record Progress(long number, String id, long token, Optional<String> progress) implements Call {}
 
   /** Reports the result of a claimed task. */
   record Finish(long number, Result result) implements Call {}

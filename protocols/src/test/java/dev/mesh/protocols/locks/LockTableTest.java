@@ -57,7 +57,7 @@ class LockTableTest {
     release("a", 1);
     release("b", 1);
     assertEquals(List.of("b"), granted());
-    assertEquals(List.of(), table.locksAfter("", 10));
+    assertEquals(List.of(), table.locksAfter(""));
   }
 
   @Test
@@ -84,7 +84,7 @@ class LockTableTest {
     table.apply(new LockCommand.Close("a"));
     assertEquals(List.of("b"), granted());
     table.apply(new LockCommand.Close("b"));
-    assertEquals(List.of(), table.locksAfter("", 10));
+    assertEquals(List.of(), table.locksAfter(""));
     assertEquals(Outcome.NO_SESSION, acquire("a", 2).outcome());
   }
 
@@ -107,7 +107,7 @@ class LockTableTest {
     table.apply(new LockCommand.Release("a", "lock", token));
     assertEquals(List.of("a"), granted());
     table.apply(new LockCommand.Release("a", "lock", 0));
-    assertEquals(List.of(), table.locksAfter("", 10));
+    assertEquals(List.of(), table.locksAfter(""));
   }
 
   @Test
@@ -194,7 +194,7 @@ class LockTableTest {
           for (LockTable.SessionState session : any.sessions()) {
             any.apply(new LockCommand.Close(session.id()));
           }
-          assertEquals(List.of(), any.locksAfter("", 10));
+          assertEquals(List.of(), any.locksAfter(""));
           return answers;
         });
   }
@@ -225,9 +225,18 @@ class LockTableTest {
     table.apply(new LockCommand.Renew("b"));
     table = LockTable.fromBytes(table.toBytes());
     assertEquals(1, table.session("b").orElseThrow().renewals());
-    assertEquals("peer of a", table.locksAfter("", 10).get(0).owners().get("a"));
+    assertEquals("peer of a", table.locksAfter("").get(0).owners().get("a"));
     release("a", 1);
     assertEquals(List.of("b"), granted());
     assertEquals(2, table.find("b", "lock", 1, false).token());
+  }
+
+  @Test
+  void openingASessionAgainRenewsIt() {
+    LockCommand open = new LockCommand.Open("twice", "", 2_000);
+    table.apply(open);
+    table.apply(open);
+    table.apply(new LockCommand.Expire("twice", 0));
+    assertTrue(table.session("twice").isPresent());
   }
 }

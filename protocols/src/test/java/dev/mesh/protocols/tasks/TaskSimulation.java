@@ -135,7 +135,7 @@ final class TaskSimulation {
       peer.calls.tick(events.now());
       tasks.missingSignals(leader.state).forEach(peer.calls::add);
       if (draws.chance(30)) {
-        peer.calls.add(tasks.claim());
+        peer.calls.add(tasks.claim(events.now()));
       }
       if (peer != leader) {
         peer.applyAll();
@@ -144,7 +144,10 @@ final class TaskSimulation {
         peer.disk.write(peer.state.checkpoint(), peer.applied);
       }
       if (peer.desk != null) {
-        peer.desk.tick(present(), events.now());
+        peer.desk
+            .tick(present(), events.now())
+            .ifPresent(
+                sessions -> peer.desk.sessionsEnded(tasks.endedSessions(sessions, events.now())));
         peer.desk.forgetOld(events.now());
       }
       flush(peer);

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The tasks of a simulated mesh, and the laws that must hold for them after every step. */
@@ -34,10 +36,11 @@ final class TaskWorkload {
   /** A kind that only programs outside the mesh can run. */
   private static final String OUTSIDE = "outside";
 
-  private static final long LEASE = 1_000;
+  private static final long LEASE = 1_500;
   private static final Limit LIMIT = new Limit("shared", 2, 0);
 
   private final SeededRandom draws;
+  private final Map<String, Long> sessionEnds = new HashMap<>();
   private final Map<Long, String> calls = new HashMap<>();
   private final Map<String, Predecessors> predecessors = new HashMap<>();
   private final Set<String> accepted = new HashSet<>();
@@ -106,12 +109,22 @@ final class TaskWorkload {
   }
 
   /** Returns the call of a program outside the mesh that asks for tasks. */
-  Call claim() {
+  Call claim(long now) {
     long number = calls.size();
     calls.put(number, "");
-    WorkerId program = new WorkerId(new PeerId("program"), number, LEASE);
+    String session = "session-" + number;
+    sessionEnds.put(session, now + LEASE);
+    WorkerId program = new WorkerId(new PeerId("program"), number, Optional.of(session));
     Wanted wanted = new Wanted(Set.of(OUTSIDE), Set.of(), Optional.empty(), 1 + draws.below(5));
-    return new Call.Claim(number, program, wanted, draws.below(500), false);
+    return new Call.Claim(number, program, wanted, draws.below(500), true, false);
+  }
+
+  /** Closes the unused sessions of that program, and returns those in use that have ended. */
+  Set<String> endedSessions(Desk.Sessions sessions, long now) {
+    sessions.unused().forEach(session -> sessionEnds.put(session, now));
+    return sessions.inUse().stream()
+        .filter(session -> sessionEnds.get(session) <= now)
+        .collect(Collectors.toSet());
   }
 
   /** Returns the call of that program when it has run a task. */

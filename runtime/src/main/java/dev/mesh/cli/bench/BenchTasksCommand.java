@@ -94,15 +94,11 @@ public final class BenchTasksCommand implements Callable<Integer> {
       mesh.start();
       SteadyRun run = new SteadyRun(mesh, () -> mesh.awaitPort(0), options.payload);
       SteadyRun.Outcome outcome = run.measure(options.outstanding, options.duration());
-      new BenchResult(
+      outcome
+          .result(
               "tasks",
               options,
-              outcome.counted().operations(),
-              outcome.counted().seconds(),
-              outcome.counted().latencies(),
-              "task and result each on disk at a majority of " + BenchMesh.REPLICAS,
-              outcome.counted().errors(),
-              outcome.costs())
+              "task and result each on disk at a majority of " + BenchMesh.REPLICAS)
           .print(Console.of(spec));
       return outcome.counted().errors() == 0 ? ExitCode.DONE : ExitCode.FAILED;
     }

@@ -22,7 +22,19 @@ final class SteadyRun {
   private static final double TAIL = 0.99;
 
   /** The counted commands, and their costs at the peers. */
-  record Outcome(Counted counted, long counterBefore, Map<String, Double> costs) {}
+  record Outcome(Counted counted, long counterBefore, Map<String, Double> costs) {
+    BenchResult result(String bench, BenchOptions options, String durability) {
+      return new BenchResult(
+          bench,
+          options,
+          counted.operations(),
+          counted.seconds(),
+          counted.latencies(),
+          durability,
+          counted.errors(),
+          costs);
+    }
+  }
 
   private final BenchMesh mesh;
   private final IntSupplier port;

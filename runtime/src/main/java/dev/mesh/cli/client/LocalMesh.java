@@ -4,9 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigValueFactory;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Peers on this machine for {@code mesh demo} and {@code mesh bench}. Each peer is a process of its
@@ -50,7 +48,7 @@ public final class LocalMesh {
     this.javaOptions = javaOptions;
     this.folder = folder;
     this.settings = settings;
-    List<Integer> ports = freePorts(2 * count);
+    List<Integer> ports = Stream.generate(Ports::free).limit(2L * count).toList();
     this.members =
         IntStream.range(0, count)
             .mapToObj(i -> Member.of("demo-" + (i + 1), ports.get(2 * i), ports.get(2 * i + 1)))
@@ -78,23 +76,6 @@ public final class LocalMesh {
           ExitCode.FAILED, "this command needs runtime/bin/mesh to start peers; run it with that");
     }
     return value;
-  }
-
-  /** Returns ports that were free a moment ago. */
-  private static List<Integer> freePorts(int count) {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      for (int i = 0; i < count; i++) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      List<Integer> ports = sockets.stream().map(ServerSocket::getLocalPort).toList();
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
-      return ports;
-    } catch (IOException e) {
-      throw new UncheckedIOException("this machine has no free port", e);
-    }
   }
 
   public int size() {

@@ -5,6 +5,7 @@ import static dev.mesh.cli.client.Console.MAPPER;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.persistence.Failures;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -93,9 +95,15 @@ public final class MeshClient {
     return json(send(new Call("GET", path, wait, JSON, BodyPublishers.noBody())));
   }
 
-  /** Posts a request whose answer the peer may hold back for {@code wait}. */
-  public JsonNode post(String path, JsonNode body, Duration wait) {
-    BodyPublisher content = BodyPublishers.ofString(body.toString());
+  /**
+   * Posts a request whose answer the peer may hold back for {@code wait}.
+   *
+   * @param body makes the body of each attempt
+   */
+  public JsonNode post(String path, Supplier<JsonNode> body, Duration wait) {
+    BodyPublisher content =
+        BodyPublishers.ofInputStream(
+            () -> new ByteArrayInputStream(body.get().toString().getBytes(StandardCharsets.UTF_8)));
     return json(send(new Call("POST", path, wait, JSON, content)));
   }
 
@@ -153,6 +161,11 @@ public final class MeshClient {
     BodyPublisher content = BodyPublishers.ofByteArray(body);
     Call call = new Call(method, path, Duration.ZERO, OCTETS, content, headers, false);
     return send(call, BodyHandlers.ofByteArray(), bytes -> bytes);
+  }
+
+  /** Sends a write like {@link #write}, and returns its answer as JSON. */
+  public JsonNode writeForJson(String method, String path, byte[] body) {
+    return json(new String(write(method, path, Map.of(), body).body(), StandardCharsets.UTF_8));
   }
 
   /** Gets the bytes and headers of an answer. */

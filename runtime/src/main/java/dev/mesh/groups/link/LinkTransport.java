@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -49,8 +50,6 @@ public final class LinkTransport implements AutoCloseable {
    * Settings of the streams.
    *
    * @param mesh the mesh of this peer; connections of other meshes are refused
-   * @param bindHost where this peer accepts connections
-   * @param bindPort 0 for any free port
    * @param maxFrameBytes the maximum size of a message; a larger one ends the connection
    * @param maxUnsentBytes the maximum size of the messages that wait for a slow peer; more are
    *     dropped
@@ -58,8 +57,7 @@ public final class LinkTransport implements AutoCloseable {
   public record Settings(
       MeshId mesh,
       PeerId self,
-      String bindHost,
-      int bindPort,
+      LocalAddresses local,
       int maxFrameBytes,
       int maxUnsentBytes,
       Timing timing,
@@ -67,7 +65,10 @@ public final class LinkTransport implements AutoCloseable {
 
     private static final int MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 
-    /** Returns settings that bind the same host as Pekko's remoting, with the same security. */
+    /**
+     * Returns settings that use the same local addresses as Pekko's remoting, with the same
+     * security.
+     */
     public static Settings of(
         ActorSystem<?> system, MeshId mesh, PeerId self, int bindPort, int maxFrameBytes) {
       Config artery = system.settings().config().getConfig("pekko.remote.artery");
@@ -75,14 +76,26 @@ public final class LinkTransport implements AutoCloseable {
       return new Settings(
           mesh,
           self,
-          bindHost.isEmpty() ? artery.getString("canonical.hostname") : bindHost,
-          bindPort,
+          new LocalAddresses(
+              bindHost.isEmpty() ? artery.getString("canonical.hostname") : bindHost,
+              bindPort,
+              Optional.of(artery.getString("advanced.tcp.outbound-client-hostname"))
+                  .filter(host -> !host.isEmpty())),
           maxFrameBytes,
           MAX_UNSENT_BYTES,
           Timing.USUAL,
           LinkTls.of(Adapter.toClassic(system)));
     }
   }
+
+  /**
+   * This peer's ends of the connections.
+   *
+   * @param bindHost where this peer accepts connections
+   * @param bindPort 0 for any free port
+   * @param sourceHost the address from which this peer connects; empty to let the system choose
+   */
+  public record LocalAddresses(String bindHost, int bindPort, Optional<String> sourceHost) {}
 
   /**
    * Times of a connection.
@@ -160,11 +173,14 @@ public final class LinkTransport implements AutoCloseable {
                     accept(channel);
                   }
                 });
-    ChannelFuture bound = bootstrap.bind(settings.bindHost(), settings.bindPort());
+    ChannelFuture bound = bootstrap.bind(settings.local().bindHost(), settings.local().bindPort());
     if (!bound.awaitUninterruptibly().isSuccess()) {
       throw new IllegalStateException(
           "the streams between replicas cannot listen on %s:%d (%s): change mesh.replication.link-port or pekko.remote.artery.bind.hostname"
-              .formatted(settings.bindHost(), settings.bindPort(), bound.cause().getMessage()),
+              .formatted(
+                  settings.local().bindHost(),
+                  settings.local().bindPort(),
+                  bound.cause().getMessage()),
           bound.cause());
     }
     return bound.channel();
@@ -262,7 +278,9 @@ public final class LinkTransport implements AutoCloseable {
   }
 
   private void openConnection(Link link, String address, int port) {
-    ChannelFuture connecting = client(link, address, port).connect(address, port);
+    Bootstrap client = client(link, address, port);
+    settings.local().sourceHost().ifPresent(source -> client.localAddress(source, 0));
+    ChannelFuture connecting = client.connect(address, port);
     connecting.addListener(
         done -> {
           if (done.isSuccess()) {

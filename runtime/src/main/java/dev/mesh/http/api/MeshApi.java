@@ -1,5 +1,6 @@
 package dev.mesh.http.api;
 
+import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.lock.Locks;
@@ -44,6 +45,9 @@ public interface MeshApi {
 
   /** Returns the sessions and locks; empty while the peer starts. */
   Optional<Locks> locks();
+
+  /** Returns the decisions; empty while the peer starts. */
+  Optional<Decisions> decisions();
 
   /** Returns the replication groups; empty while the peer starts. */
   Optional<ConsensusApi> consensus();

@@ -2,6 +2,7 @@ package dev.mesh.http.api;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.decision.DecisionException;
 import dev.mesh.lock.LockException;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.persistence.Failures;
@@ -39,6 +40,11 @@ public final class Problem extends RuntimeException {
     return new Problem(400, "invalid", message);
   }
 
+  /** Returns the problem of a JSON object that lacks a field. */
+  public static Problem missing(String field, String example) {
+    return invalid("'%s' is missing; add it, like \"%s\": %s".formatted(field, field, example));
+  }
+
   /** Returns the problem of a request that needs the mesh while the peer is still starting. */
   public static Problem starting(MeshApi.Health health) {
     return new Problem(
@@ -62,26 +68,24 @@ public final class Problem extends RuntimeException {
     if (failure instanceof Problem problem) {
       return problem;
     }
-    if (failure instanceof TasksException refusal) {
-      return new Problem(
-          refusal.code().httpStatus(),
-          refusal.code().name().toLowerCase(Locale.ROOT).replace('_', '-'),
-          refusal.getMessage(),
-          refusal.outcomeKnown(),
-          refusal);
+    if (failure instanceof TasksException it) {
+      return of(it, it.code(), it.code().httpStatus(), it.outcomeKnown());
     }
-    if (failure instanceof MemoryException refusal) {
-      return new Problem(
-          refusal.code().httpStatus(),
-          refusal.code().name().toLowerCase(Locale.ROOT).replace('_', '-'),
-          refusal.getMessage(),
-          refusal.outcomeKnown(),
-          refusal);
+    if (failure instanceof MemoryException it) {
+      return of(it, it.code(), it.code().httpStatus(), it.outcomeKnown());
+    }
+    if (failure instanceof DecisionException it) {
+      return of(it, it.code(), it.code().httpStatus(), it.outcomeKnown());
     }
     if (failure instanceof LockException refusal) {
       return of(refusal);
     }
     return new Problem(500, "internal", "the peer failed to answer; see its log", false, failure);
+  }
+
+  private static Problem of(Throwable refusal, Enum<?> code, int status, boolean outcomeKnown) {
+    String name = code.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return new Problem(status, name, refusal.getMessage(), outcomeKnown, refusal);
   }
 
   private static Problem of(LockException refusal) {

@@ -3,11 +3,15 @@ package dev.mesh.http.body;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.DurationText;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Reads the fields of a JSON object. A field that is missing or null is empty. A value of another
@@ -19,15 +23,28 @@ public final class JsonFields {
   private JsonFields() {}
 
   public static Optional<String> text(JsonNode object, String name) {
-    Optional<JsonNode> value = find(object, name);
-    if (value.filter(it -> !it.isTextual()).isPresent()) {
-      throw Problem.invalid("'%s' must be a string, not %s".formatted(name, brief(value.get())));
-    }
-    return value.map(JsonNode::textValue);
+    return find(object, name, JsonNode::isTextual, "a string").map(JsonNode::textValue);
   }
 
   public static Optional<Duration> duration(JsonNode object, String name) {
     return text(object, name).map(text -> Json.duration(name, text));
+  }
+
+  /** Reads a time, or a duration from now. */
+  public static Optional<Instant> time(JsonNode object, String name) {
+    return text(object, name).map(text -> parseTime(name, text));
+  }
+
+  private static Instant parseTime(String name, String text) {
+    try {
+      return DurationText.parse(text)
+          .map(fromNow -> Instant.now().plus(fromNow))
+          .orElseGet(() -> Instant.parse(text));
+    } catch (DateTimeException | ArithmeticException e) {
+      throw Problem.invalid(
+          "'%s' must be a duration like 20s or a time like 2030-01-31T12:00:00Z, not \"%s\""
+              .formatted(name, text));
+    }
   }
 
   /** Returns how long the answer may be held back: the field {@code wait}, at most {@code max}. */
@@ -50,6 +67,25 @@ public final class JsonFields {
       throw notWhole(name, value.get());
     }
     return value.map(JsonNode::longValue);
+  }
+
+  public static Optional<Boolean> flag(JsonNode object, String name) {
+    return find(object, name, JsonNode::isBoolean, "true or false").map(JsonNode::booleanValue);
+  }
+
+  public static Optional<Double> decimal(JsonNode object, String name) {
+    return find(object, name, JsonNode::isNumber, "a number").map(JsonNode::doubleValue);
+  }
+
+  /** Reads an array of objects, which is empty if the field is missing. */
+  public static List<JsonNode> objects(JsonNode object, String name) {
+    return find(
+            object,
+            name,
+            it -> it.isArray() && it.valueStream().allMatch(JsonNode::isObject),
+            "an array of objects")
+        .map(array -> array.valueStream().toList())
+        .orElse(List.of());
   }
 
   private static Problem notWhole(String name, JsonNode value) {
@@ -98,6 +134,15 @@ public final class JsonFields {
     } catch (IllegalArgumentException e) {
       throw Problem.invalid("'%sBase64' is not base64".formatted(name));
     }
+  }
+
+  private static Optional<JsonNode> find(
+      JsonNode object, String name, Predicate<JsonNode> hasType, String type) {
+    Optional<JsonNode> value = find(object, name);
+    if (value.filter(hasType.negate()).isPresent()) {
+      throw Problem.invalid("'%s' must be %s, not %s".formatted(name, type, brief(value.get())));
+    }
+    return value;
   }
 
   private static Optional<JsonNode> find(JsonNode object, String name) {

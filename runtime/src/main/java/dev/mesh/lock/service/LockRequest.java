@@ -1,7 +1,5 @@
 package dev.mesh.lock.service;
 
-import dev.mesh.lock.LockException;
-import dev.mesh.lock.LockException.Code;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
@@ -10,12 +8,11 @@ import dev.mesh.protocols.locks.LockAnswer.Outcome;
 import dev.mesh.protocols.locks.LockCommand;
 import dev.mesh.protocols.locks.Permits;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A request for a lock, until the lock is granted or the time is over. */
 final class LockRequest {
-  /** How often to ask about a waiting request. A peer with a replica hears of its grant at once. */
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /**
    * Names a request.
@@ -78,15 +75,17 @@ final class LockRequest {
           rest.isNegative() || rest.isZero()
               ? service.stopWaiting(id, joins)
               : service.after(
-                  Durations.min(rest, POLL_INTERVAL),
-                  () -> service.find(id, joins).exceptionally(failure -> answer)));
+                  Durations.min(rest, service.pollInterval()),
+                  () ->
+                      granted.isDone()
+                          ? CompletableFuture.completedStage(answer)
+                          : service.outcomeOf(id, joins).exceptionally(failure -> answer)));
     }
   }
 
   /** Makes sure that a failed request does not hold a lock of which nobody knows. */
   void ended(Throwable failure) {
-    boolean isCertain = failure instanceof LockException known && known.code() == Code.HELD;
-    if (!joins && failure != null && !isCertain) {
+    if (!joins && failure != null && !LockService.isHeldByOthers(failure)) {
       service.insist(new LockCommand.Cancel(id.session(), id.lock(), id.number()));
     }
   }

@@ -2,8 +2,8 @@ package dev.mesh.lock.service;
 
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.LockException.Code;
+import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.Locks;
-import dev.mesh.lock.MeshLock;
 import dev.mesh.lock.SessionClock;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.persistence.Durations;
@@ -20,19 +20,23 @@ import dev.mesh.protocols.locks.LockTable;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import dev.mesh.protocols.locks.SessionExpiry;
-import dev.mesh.statemachine.Replicated;
-import dev.mesh.statemachine.inmemory.MachineRegistry;
-import dev.mesh.statemachine.inmemory.ReplicatedGroups;
+import dev.mesh.protocols.locks.SessionLease;
+import dev.mesh.statemachine.inmemory.ServiceGroup;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -42,7 +46,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * caller's time is over.
  */
 public final class LockService implements Locks {
-  private static final String GROUP = "mesh/locks";
+  public static final String GROUP = "mesh/locks";
+
   private static final int MAX_NAME = 200;
   private static final int MAX_OWNER = 200;
   private static final int MAX_SESSION = 36; // a UUID
@@ -53,10 +58,17 @@ public final class LockService implements Locks {
   /** How long a program waits for the renewal of its session before it should ask another peer. */
   private static final Duration RENEWAL_PATIENCE = Duration.ofSeconds(1);
 
+  /** How often a peer without a replica asks whether a waiting request was granted. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  /** A peer with a replica hears of grants at once, and asks only whether the request has ended. */
+  private static final Duration HOSTED_POLL_INTERVAL = Duration.ofSeconds(1);
+
   private final ActorSystem<?> system;
   private final OpenCalls calls;
-  private final Supplier<CompletionStage<Replicated>> join;
-  private final OwnSession own;
+  private final ServiceGroup group;
+  private final String peer;
+  private final Duration defaultTimeout;
   private final SessionExpiry expiry = new SessionExpiry();
   private final ConcurrentMap<LockRequest.Id, CompletableFuture<Long>> waiting =
       new ConcurrentHashMap<>();
@@ -64,44 +76,75 @@ public final class LockService implements Locks {
   /** The numbers of requests. They start at the current time, so that they never come twice. */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
 
-  private final AtomicBoolean isHosting = new AtomicBoolean();
-  private volatile CompletableFuture<Replicated> group;
+  /** The latest attempt to open this peer's own session; null before the first. */
+  private CompletableFuture<KeptSession> own;
 
   /**
-   * @param ready returns a stage that completes when this peer can reach group 0
-   * @param owner the name of this peer, for people
+   * @param peer the id of this peer, which owns a session
    */
-  public LockService(
-      ActorSystem<?> system,
-      ReplicatedGroups groups,
-      Supplier<CompletionStage<?>> ready,
-      String owner) {
+  public LockService(ActorSystem<?> system, ServiceGroup group, String peer) {
     this.system = system;
     this.calls = OpenCalls.get(system);
-    this.join = () -> groups.open(GROUP, ready.get());
-    Duration timeout =
+    this.group = group;
+    this.peer = peer;
+    this.defaultTimeout =
         CheckedConfig.section(system.settings().config(), "mesh.locks")
             .duration("session-timeout", SHORTEST_TIMEOUT, LONGEST_TIMEOUT);
-    this.own = new OwnSession(this, system, owner, timeout);
-    MachineRegistry.get(system).register(GROUP, this::host);
+    group.host(
+        () -> new LockMachine(expiry, this::granted),
+        Duration.ofMillis(SessionExpiry.INTERVAL_MILLIS),
+        this::endOverdue);
   }
 
-  /** Returns a lock that this peer takes under its own session. */
-  public MeshLock lock(String name, Permits permits) {
-    return own.lock(checkName(name), permits);
+  ActorSystem<?> system() {
+    return system;
+  }
+
+  // ---- sessions that this peer keeps alive
+
+  /** Returns the locks of this peer's own session. Each request competes with all others. */
+  public LockFactory ownLocks() {
+    return new SessionLocks(this, this::ownSession, false);
+  }
+
+  /** Returns this peer's own session. Opens a new one if the last one has ended. */
+  public synchronized CompletionStage<KeptSession> ownSession() {
+    if (own == null
+        || (own.isDone() && (own.isCompletedExceptionally() || !own.join().isAlive()))) {
+      own = keep(peer, defaultTimeout).thenApply(KeptSession::shared).toCompletableFuture();
+    }
+    return own;
+  }
+
+  /** Opens a session for an application. */
+  public CompletionStage<KeptSession> openKept(String owner, Duration timeout) {
+    return refusal(owner, timeout)
+        .map(CompletableFuture::<KeptSession>failedStage)
+        .orElseGet(() -> keep(owner, timeout));
+  }
+
+  /** Opens a session whose owner and time-out the caller has checked. */
+  public CompletionStage<KeptSession> keep(String owner, Duration timeout) {
+    String id = UUID.randomUUID().toString();
+    return keep(new LockCommand.Open(id, owner, timeout.toMillis()), true);
+  }
+
+  /**
+   * Opens a session. The command is sent a second time if half of the lease has passed before the
+   * answer, as happens while the group elects a leader.
+   */
+  private CompletionStage<KeptSession> keep(LockCommand.Open open, boolean mayRepeat) {
+    SessionLease lease = new SessionLease(open.timeoutMillis(), SessionClock.now());
+    return done(open, PATIENCE)
+        .thenCompose(
+            opened ->
+                mayRepeat && lease.remainingMillis(SessionClock.now()) < open.timeoutMillis() / 2
+                    ? keep(open, false)
+                    : CompletableFuture.completedStage(
+                        KeptSession.start(this, open.session(), lease)));
   }
 
   // ---- the replica of this peer
-
-  private LockMachine host() {
-    if (isHosting.compareAndSet(false, true)) {
-      Duration interval = Duration.ofMillis(SessionExpiry.INTERVAL_MILLIS);
-      system
-          .scheduler()
-          .scheduleWithFixedDelay(interval, interval, this::endOverdue, system.executionContext());
-    }
-    return new LockMachine(expiry, this::granted);
-  }
 
   private void granted(LockTable.Grant grant) {
     Claim claim = grant.claim();
@@ -112,27 +155,14 @@ public final class LockService implements Locks {
     }
   }
 
-  /** Ends the sessions that were not renewed in time, if this peer leads the group. */
+  /** Ends the sessions that were not renewed in time. */
   private void endOverdue() {
-    group()
-        .thenAccept(
-            joined -> {
-              if (joined.isLeader()) {
-                expiry
-                    .overdue(SessionClock.now().monotonicMillis())
-                    .forEach(command -> joined.propose(command.toBytes()));
-              }
-            });
+    expiry
+        .overdue(SessionClock.now().monotonicMillis())
+        .forEach(command -> group.propose(command.toBytes()));
   }
 
   // ---- calls
-
-  private synchronized CompletionStage<Replicated> group() {
-    if (group == null || group.isCompletedExceptionally()) {
-      group = join.get().toCompletableFuture();
-    }
-    return group;
-  }
 
   /** Sends a command, and repeats it until it is answered or the time is over. */
   CompletionStage<LockAnswer> propose(LockCommand command, Duration patience) {
@@ -152,9 +182,7 @@ public final class LockService implements Locks {
               Code.INVALID,
               "the id of a session has 36 characters, not " + command.session().length()));
     }
-    OpenCalls.Call<LockAnswer> call =
-        calls.open(
-            patience.plus(PATIENCE), (why, uncertain) -> new LockException(Code.UNAVAILABLE, why));
+    OpenCalls.Call<LockAnswer> call = calls.open(patience.plus(PATIENCE), LockService::unanswered);
     long deadlineNanos = System.nanoTime() + patience.toNanos();
     BooleanSupplier isOver =
         () -> isObsolete.getAsBoolean() || System.nanoTime() - deadlineNanos > 0;
@@ -166,8 +194,8 @@ public final class LockService implements Locks {
   private CompletionStage<LockAnswer> repeat(
       LockCommand command, BooleanSupplier isOver, Duration pause) {
     Duration next = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
-    return group()
-        .thenCompose(joined -> joined.propose(command.toBytes()))
+    return group
+        .propose(command.toBytes())
         .thenApply(LockAnswer::fromBytes)
         .exceptionallyCompose(
             failure ->
@@ -177,7 +205,19 @@ public final class LockService implements Locks {
   }
 
   <T> CompletionStage<T> after(Duration pause, Supplier<CompletionStage<T>> next) {
-    return calls.after(pause, (why, uncertain) -> new LockException(Code.UNAVAILABLE, why), next);
+    return calls.after(pause, LockService::unanswered, next);
+  }
+
+  Duration pollInterval() {
+    return group.isHosted() ? HOSTED_POLL_INTERVAL : POLL_INTERVAL;
+  }
+
+  static LockException unanswered(String why, boolean uncertain) {
+    return new LockException(Code.UNAVAILABLE, why);
+  }
+
+  static boolean isHeldByOthers(Throwable failure) {
+    return Failures.unwrap(failure) instanceof LockException known && known.code() == Code.HELD;
   }
 
   static LockException unavailable(Throwable failure) {
@@ -198,9 +238,7 @@ public final class LockService implements Locks {
 
   static LockException failure(LockAnswer answer, String session, String lock) {
     return switch (answer.outcome()) {
-      case NO_SESSION ->
-          new LockException(
-              Code.NO_SESSION, "session '%s' has ended; open another one".formatted(session));
+      case NO_SESSION -> LockException.noSession(session);
       case HELD, WAITING ->
           new LockException(Code.HELD, "others hold lock '%s'; wait for it".formatted(lock));
       case FULL -> new LockException(Code.TOO_MUCH, answer.why());
@@ -209,19 +247,30 @@ public final class LockService implements Locks {
   }
 
   @Override
+  public Duration defaultTimeout() {
+    return defaultTimeout;
+  }
+
+  @Override
   public CompletionStage<String> open(String owner, Duration timeout) {
+    String id = UUID.randomUUID().toString();
+    return refusal(owner, timeout)
+        .map(CompletableFuture::<Void>failedStage)
+        .orElseGet(() -> done(new LockCommand.Open(id, owner, timeout.toMillis()), PATIENCE))
+        .thenApply(opened -> id);
+  }
+
+  private static Optional<LockException> refusal(String owner, Duration timeout) {
     if (timeout.compareTo(SHORTEST_TIMEOUT) < 0 || timeout.compareTo(LONGEST_TIMEOUT) > 0) {
-      return CompletableFuture.failedStage(
+      return Optional.of(
           new LockException(
               Code.INVALID, "the time-out %s of a session is not in 2s to 10m".formatted(timeout)));
     } else if (owner.length() > MAX_OWNER) {
-      return CompletableFuture.failedStage(
+      return Optional.of(
           new LockException(
               Code.INVALID, "the owner of a session has more than 200 characters; shorten it"));
     }
-    String id = UUID.randomUUID().toString();
-    return done(new LockCommand.Open(id, owner, timeout.toMillis()), PATIENCE)
-        .thenApply(opened -> id);
+    return Optional.empty();
   }
 
   @Override
@@ -241,7 +290,7 @@ public final class LockService implements Locks {
   }
 
   /**
-   * Acquires a lock.
+   * Acquires a lock. Cancelling the future takes the request back, unless the request joins.
    *
    * @param joins see {@link LockCommand.Acquire}
    */
@@ -249,26 +298,22 @@ public final class LockService implements Locks {
       String session, String name, Permits permits, Duration wait, boolean joins) {
     LockRequest.Id id = new LockRequest.Id(session, name, numbers.incrementAndGet());
     OpenCalls.Call<Long> granted =
-        calls.open(
-            wait.plus(PATIENCE.multipliedBy(2)),
-            (why, uncertain) -> new LockException(Code.UNAVAILABLE, why));
+        calls.open(wait.plus(PATIENCE.multipliedBy(2)), LockService::unanswered);
     waiting.put(id, granted);
     LockRequest request = new LockRequest(this, id, joins, wait, granted);
-    CompletionStage<Long> answer =
-        granted.whenComplete(
-            (token, failure) -> {
-              waiting.remove(id);
-              request.ended(failure);
-            });
+    CompletionStage<Long> answer = granted;
+    answer.whenComplete(
+        (token, failure) -> {
+          waiting.remove(id);
+          request.ended(failure);
+        });
     request.send(permits, wait);
     return answer;
   }
 
-  CompletionStage<LockAnswer> find(LockRequest.Id id, boolean joins) {
-    LockQuery query = new LockQuery.Find(id.session(), id.lock(), id.number(), joins);
-    return group()
-        .thenCompose(joined -> joined.read(query.toBytes()))
-        .thenApply(LockAnswer::fromBytes);
+  CompletionStage<LockAnswer> outcomeOf(LockRequest.Id id, boolean joins) {
+    LockQuery query = new LockQuery.FindRequest(id.session(), id.lock(), id.number(), joins);
+    return group.read(query.toBytes()).thenApply(LockAnswer::fromBytes);
   }
 
   CompletionStage<LockAnswer> stopWaiting(LockRequest.Id id, boolean joins) {
@@ -277,8 +322,8 @@ public final class LockService implements Locks {
   }
 
   /** Sends a command that must take effect, unless the session ends. */
-  void insist(LockCommand command) {
-    propose(command, LONGEST_TIMEOUT);
+  CompletionStage<Void> insist(LockCommand command) {
+    return propose(command, LONGEST_TIMEOUT).thenAccept(answer -> {});
   }
 
   @Override
@@ -286,15 +331,60 @@ public final class LockService implements Locks {
     return done(new LockCommand.Release(session, checkName(name), token), PATIENCE);
   }
 
+  // ---- questions
+
   @Override
-  public CompletionStage<List<LockView>> list() {
-    return group()
-        .thenCompose(joined -> joined.read(new LockQuery.All().toBytes()))
-        .thenApply(answer -> LockView.readAll(new BinaryReader(answer)))
-        .exceptionallyCompose(failure -> CompletableFuture.failedStage(unavailable(failure)));
+  public CompletionStage<Set<String>> endedAmong(Collection<String> sessions) {
+    List<String> all = List.copyOf(sessions);
+    Set<String> ended = new HashSet<>();
+    CompletionStage<?> asked = CompletableFuture.completedStage(null);
+    for (int from = 0; from < all.size(); from += LockQuery.EndedAmong.MAX_SESSIONS) {
+      int to = Math.min(from + LockQuery.EndedAmong.MAX_SESSIONS, all.size());
+      LockQuery query = new LockQuery.EndedAmong(all.subList(from, to));
+      asked = asked.thenCompose(done -> read(query)).thenAccept(in -> ended.addAll(in.texts()));
+    }
+    return translated(asked.thenApply(done -> ended));
   }
 
-  private static String checkName(String name) {
+  @Override
+  public CompletionStage<List<LockView>> list() {
+    return translated(listAfter("", new ArrayList<>()));
+  }
+
+  private CompletionStage<List<LockView>> listAfter(String name, List<LockView> found) {
+    return read(new LockQuery.LocksAfter(name))
+        .thenCompose(
+            in ->
+                found.addAll(in.list(LockView::readFrom)) && found.size() < MAX_LIST
+                    ? listAfter(found.get(found.size() - 1).name(), found)
+                    : CompletableFuture.completedStage(found.stream().limit(MAX_LIST).toList()));
+  }
+
+  @Override
+  public CompletionStage<Optional<LockView>> find(String name) {
+    return translated(readLock(checkName(name)));
+  }
+
+  /** Waits until a lock is in the wanted state, see {@link ServiceGroup#readUntil}. */
+  CompletionStage<Optional<LockView>> awaitLock(
+      String name, Predicate<Optional<LockView>> isWanted, BooleanSupplier isOver) {
+    return translated(group.readUntil(() -> readLock(name), isWanted, isOver));
+  }
+
+  private CompletionStage<Optional<LockView>> readLock(String name) {
+    return read(new LockQuery.FindLock(name)).thenApply(in -> in.optional(LockView::readFrom));
+  }
+
+  private CompletionStage<BinaryReader> read(LockQuery query) {
+    return group.read(query.toBytes()).thenApply(BinaryReader::new);
+  }
+
+  private static <T> CompletionStage<T> translated(CompletionStage<T> read) {
+    return read.exceptionallyCompose(
+        failure -> CompletableFuture.failedStage(unavailable(failure)));
+  }
+
+  static String checkName(String name) {
     if (!Names.isValid(name, MAX_NAME, "._:/-")) {
       throw new LockException(
           Code.INVALID,

@@ -1,6 +1,7 @@
 /**
- * Implements the locks with a replicated state machine, like one of an application. Begin with
- * {@link dev.mesh.lock.service.LockService}; {@code LockMachine} hosts the table of all locks, and
- * {@code OwnSession} keeps the session of this peer alive.
+ * Implements sessions and locks with a replicated state machine. Begin with {@link
+ * dev.mesh.lock.service.LockService}. {@code LockMachine} hosts the table of all locks, {@code
+ * KeptSession} keeps a session alive, and {@code SessionLocks} takes locks under it. Uses {@code
+ * statemachine} and {@code protocols.locks}.
  */
 package dev.mesh.lock.service;

@@ -1,20 +1,14 @@
 package dev.mesh.memory.service;
 
+import dev.mesh.lock.Locks;
 import dev.mesh.persistence.ReplicatedLog;
-import dev.mesh.persistence.machine.memory.MemoryAnswer;
-import dev.mesh.persistence.machine.memory.MemoryCommand;
-import dev.mesh.persistence.machine.memory.MemoryCommand.Due;
-import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.protocols.GroupId;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
@@ -24,13 +18,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Removes expired entries from the groups that this peer leads. At every tick it asks the local
- * replica which entries have expired by this peer's clock, and proposes a command that removes
- * them. It waits for the answer before it asks that group again. If two peers believe that they
- * lead a group, the second command finds nothing to remove.
+ * Starts a {@link Sweep} at every tick in each group that this peer leads, unless the last one is
+ * still under way.
  *
- * <p>A group in which nothing expires within a minute is not asked again until that minute is over
- * or the group has applied another command.
+ * <p>A group is left alone for a minute if no entry in it can end in that time. The next command
+ * that the group applies ends this pause.
  */
 public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
   /** The messages of this actor. */
@@ -40,105 +32,65 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
     TICK
   }
 
-  /** A removal has ended; {@code more} says whether other entries may have expired, too. */
-  private record Removed(GroupId group, boolean more) implements Command {}
+  /** A sweep has ended; {@code pause} is empty if an entry may end soon or the sweep has failed. */
+  private record Swept(GroupId group, Optional<Pause> pause) implements Command {}
 
-  /**
-   * The look-ahead has ended; {@code pause} is empty if an entry expires soon or the query failed.
-   */
-  private record LookedAhead(GroupId group, Optional<Pause> pause) implements Command {}
-
-  /** Nothing expires before {@code untilMillis}, unless the group applies another command. */
+  /** No entry ends before {@code untilMillis}, unless the group applies another command. */
   private record Pause(long appliedIndex, long untilMillis) {}
 
   private static final long LOOK_AHEAD_MILLIS = 60_000;
 
+  /**
+   * The services of the peer that the keeper uses. All of them are thread-safe.
+   *
+   * @param led returns the groups that this peer leads, each with its applied index
+   */
+  public record Environment(
+      Supplier<ReplicatedLog> log,
+      Locks sessions,
+      Supplier<Map<GroupId, Long>> led,
+      InstantSource clock) {}
+
   private final MemorySettings settings;
-  private final Supplier<ReplicatedLog> log;
-  private final Supplier<Map<GroupId, Long>> led;
-  private final InstantSource clock;
+  private final Environment peer;
   private final Set<GroupId> busy = new HashSet<>();
   private final Map<GroupId, Pause> pauses = new HashMap<>();
 
-  /**
-   * Creates the actor.
-   *
-   * @param led returns the groups that this peer leads, each with its applied index; thread-safe
-   */
-  public static Behavior<Command> create(
-      MemorySettings settings,
-      Supplier<ReplicatedLog> log,
-      Supplier<Map<GroupId, Long>> led,
-      InstantSource clock) {
+  public static Behavior<Command> create(MemorySettings settings, Environment peer) {
     Behavior<Command> keeper =
         Behaviors.setup(
             context ->
                 Behaviors.withTimers(
                     timers -> {
                       timers.startTimerWithFixedDelay(Tick.TICK, settings.expiryInterval());
-                      return new ExpiryKeeper(context, settings, log, led, clock);
+                      return new ExpiryKeeper(context, settings, peer);
                     }));
     return Behaviors.supervise(keeper).onFailure(SupervisorStrategy.restart());
   }
 
-  private ExpiryKeeper(
-      ActorContext<Command> context,
-      MemorySettings settings,
-      Supplier<ReplicatedLog> log,
-      Supplier<Map<GroupId, Long>> led,
-      InstantSource clock) {
+  private ExpiryKeeper(ActorContext<Command> context, MemorySettings settings, Environment peer) {
     super(context);
     this.settings = settings;
-    this.log = log;
-    this.led = led;
-    this.clock = clock;
+    this.peer = peer;
   }
 
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessageEquals(Tick.TICK, this::onTick)
-        .onMessage(Removed.class, this::onRemoved)
-        .onMessage(LookedAhead.class, this::onLookedAhead)
+        .onMessage(Swept.class, this::onSwept)
         .build();
   }
 
   private Behavior<Command> onTick() {
-    led.get()
+    peer.led()
+        .get()
         .forEach(
             (group, applied) -> {
               if (keepsMemory(group) && !isPaused(group, applied) && busy.add(group)) {
-                lookAhead(group, applied);
+                sweep(group, applied);
               }
             });
-    return this;
-  }
-
-  private boolean isPaused(GroupId group, long applied) {
-    Pause pause = pauses.get(group);
-    return pause != null && pause.appliedIndex() == applied && clock.millis() < pause.untilMillis();
-  }
-
-  private void lookAhead(GroupId group, long applied) {
-    long until = clock.millis() + LOOK_AHEAD_MILLIS;
-    getContext()
-        .pipeToSelf(
-            log.get().query(group, applied, new MemoryQuery.Expired(until, 1).encode()),
-            (page, failure) ->
-                new LookedAhead(
-                    group,
-                    failure == null && MemoryQuery.DuePage.decode(page).due().isEmpty()
-                        ? Optional.of(new Pause(applied, until))
-                        : Optional.empty()));
-  }
-
-  private Behavior<Command> onLookedAhead(LookedAhead looked) {
-    if (looked.pause().isPresent()) {
-      pauses.put(looked.group(), looked.pause().get());
-      busy.remove(looked.group());
-    } else {
-      expire(looked.group());
-    }
     return this;
   }
 
@@ -146,34 +98,28 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
     return group.value() >= 1 && group.value() <= settings.groups();
   }
 
-  private void expire(GroupId group) {
-    long now = clock.millis();
-    ReplicatedLog asked = log.get();
-    MemoryQuery query = new MemoryQuery.Expired(now, MemorySettings.MAX_EXPIRED);
-    CompletionStage<Boolean> more =
-        asked
-            .query(group, 0, query.encode())
-            .thenCompose(page -> expire(asked, group, now, MemoryQuery.DuePage.decode(page).due()));
-    getContext().pipeToSelf(more, (full, failure) -> new Removed(group, failure == null && full));
+  private boolean isPaused(GroupId group, long applied) {
+    Pause pause = pauses.get(group);
+    return pause != null
+        && pause.appliedIndex() == applied
+        && peer.clock().millis() < pause.untilMillis();
   }
 
-  private CompletionStage<Boolean> expire(
-      ReplicatedLog asked, GroupId group, long now, List<Due> due) {
-    return due.isEmpty()
-        ? CompletableFuture.completedStage(false)
-        : asked
-            .propose(group, new MemoryCommand.Expire(now, due).encode())
-            .thenApply(
-                applied ->
-                    MemoryAnswer.decode(applied.answer()).number() == MemorySettings.MAX_EXPIRED);
+  private void sweep(GroupId group, long applied) {
+    long nowMillis = peer.clock().millis();
+    Pause pause = new Pause(applied, nowMillis + LOOK_AHEAD_MILLIS);
+    getContext()
+        .pipeToSelf(
+            new Sweep(peer.log().get(), peer.sessions(), group, applied)
+                .run(nowMillis, pause.untilMillis()),
+            (mayEndSoon, failure) ->
+                new Swept(
+                    group, failure != null || mayEndSoon ? Optional.empty() : Optional.of(pause)));
   }
 
-  private Behavior<Command> onRemoved(Removed removed) {
-    if (removed.more()) {
-      expire(removed.group());
-    } else {
-      busy.remove(removed.group());
-    }
+  private Behavior<Command> onSwept(Swept swept) {
+    swept.pause().ifPresent(pause -> pauses.put(swept.group(), pause));
+    busy.remove(swept.group());
     return this;
   }
 }

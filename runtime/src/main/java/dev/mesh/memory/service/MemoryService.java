@@ -1,22 +1,30 @@
 package dev.mesh.memory.service;
 
+import dev.mesh.groups.calls.CommitSignals;
+import dev.mesh.lock.LockException;
+import dev.mesh.lock.Locks;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MemoryException.Code;
 import dev.mesh.memory.MemoryUsage;
+import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.Slices;
+import dev.mesh.persistence.machine.memory.Lifetime;
+import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.protocols.GroupId;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -31,7 +39,13 @@ import org.apache.pekko.stream.javadsl.Source;
 public final class MemoryService {
   private static final long USAGE_TIMEOUT_MILLIS = 2000;
 
+  /** The pause of a watch after a read that no replica has answered. */
+  static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
   private final OpenCalls calls;
+  private final CommitSignals commits;
+  private final Locks sessions;
+  private final Map<GroupId, IdleWatches> idleWatches = new ConcurrentHashMap<>();
   private final MemorySettings settings;
   private final ReplicatedLog log;
   private final InstantSource clock;
@@ -43,7 +57,13 @@ public final class MemoryService {
    * @param log applies each command once, as a repeated write could overwrite a later one
    */
   public MemoryService(
-      ActorSystem<?> system, MemorySettings settings, ReplicatedLog log, InstantSource clock) {
+      ActorSystem<?> system,
+      MemorySettings settings,
+      ReplicatedLog log,
+      Locks sessions,
+      InstantSource clock) {
+    this.commits = CommitSignals.get(system);
+    this.sessions = sessions;
     this.calls = OpenCalls.get(system);
     this.settings = settings;
     this.log = log;
@@ -88,20 +108,39 @@ public final class MemoryService {
     return log;
   }
 
-  /**
-   * Returns the time at which an entry that is put now expires, in milliseconds since the epoch.
-   */
-  long expiryMillis(Duration ttl) {
-    return clock.millis() + ttl.toMillis();
+  /** Returns the lifetime of a value that is put now. */
+  Lifetime lifetime(WriteOptions options) {
+    return new Lifetime(
+        options.ttl().map(ttl -> clock.millis() + ttl.toMillis()).orElse(MemoryCommand.NEVER),
+        options.session());
   }
 
-  /** Makes a call after the watches' interval. */
-  <T> CompletionStage<T> afterInterval(Supplier<CompletionStage<T>> call) {
-    return calls.after(
-        settings.watchInterval(),
-        (why, uncertain) ->
-            new MemoryException(Code.UNAVAILABLE, why + "; watch again from the last revision"),
-        call);
+  /** Returns a stage that fails if a session of these writes has ended. */
+  CompletionStage<Void> checkSessions(List<WriteOptions> writes) {
+    List<String> ids = writes.stream().flatMap(it -> it.session().stream()).distinct().toList();
+    ids.forEach(id -> checkName("session", id));
+    return sessions
+        .endedAmong(ids)
+        .thenAccept(
+            ended -> {
+              if (!ended.isEmpty()) {
+                throw new MemoryException(
+                    Code.NO_SESSION, LockException.noSession(ended.iterator().next()).getMessage());
+              }
+            });
+  }
+
+  IdleWatches idleWatches(GroupId group) {
+    return idleWatches.computeIfAbsent(group, any -> new IdleWatches(group, log, commits, calls));
+  }
+
+  /** Makes a call after {@link #RETRY_INTERVAL}. */
+  <T> CompletionStage<T> afterPause(Supplier<CompletionStage<T>> call) {
+    return calls.after(RETRY_INTERVAL, MemoryService::watchEnded, call);
+  }
+
+  static MemoryException watchEnded(String why, boolean uncertain) {
+    return new MemoryException(Code.UNAVAILABLE, why + "; watch again from the last revision");
   }
 
   /** Returns the same source, which fails if too many watches run already. */

@@ -15,12 +15,8 @@ import java.time.Duration;
  * @param groups the number of groups that share the namespaces: {@code mesh.replication.groups}
  */
 public record MemorySettings(
-    int maxValueBytes,
-    MemoryLimits limits,
-    int maxWatches,
-    Duration watchInterval,
-    Duration expiryInterval,
-    int groups) {
+    int maxValueBytes, MemoryLimits limits, int maxWatches, Duration expiryInterval, int groups) {
+
   /** The longest key and the longest name of a namespace, in bytes of UTF-8. */
   public static final int MAX_KEY_BYTES = 1024;
 
@@ -50,13 +46,12 @@ public record MemorySettings(
                 memory.integer("max-keys", 1, Integer.MAX_VALUE),
                 memory.bytes("max-bytes", MIB, Long.MAX_VALUE)),
             memory.integer("max-watches", 0, 100_000),
-            memory.duration("watch-interval", Duration.ofMillis(10), Duration.ofMinutes(1)),
             memory.duration("expiry-interval", Duration.ofMillis(100), Duration.ofHours(1)),
             CheckedConfig.section(root, "mesh.replication").integer("groups", 1, 1024));
     long largestBytes =
         Math.min(
             root.getBytes("mesh.replication.max-command-bytes"), CallSettings.MAX_MESSAGE_BYTES);
-    long neededBytes = settings.maxValueBytes + 2L * MAX_KEY_BYTES + COMMAND_OVERHEAD;
+    long neededBytes = settings.maxTransactionBytes() + COMMAND_OVERHEAD;
     if (neededBytes > largestBytes) {
       throw memory.refusal(
           "max-value-bytes",
@@ -65,5 +60,10 @@ public record MemorySettings(
               .formatted(largestBytes - neededBytes + settings.maxValueBytes, largestBytes));
     }
     return settings;
+  }
+
+  /** Returns the size of the largest value with the longest names. */
+  long maxTransactionBytes() {
+    return maxValueBytes + 2L * MAX_KEY_BYTES;
   }
 }

@@ -9,16 +9,21 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MemoryException.Code;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.MismatchException;
+import dev.mesh.memory.Transaction;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.machine.memory.MemoryAnswer;
 import dev.mesh.persistence.machine.memory.MemoryAnswer.Status;
 import dev.mesh.persistence.machine.memory.MemoryCommand;
+import dev.mesh.persistence.machine.memory.MemoryCommand.Transact;
 import dev.mesh.persistence.machine.memory.MemoryLimits;
 import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.persistence.machine.memory.MemoryTotals;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -54,18 +59,90 @@ final class ReplicatedMemory implements Memory {
                 "the value of '%s' has %d bytes, more than mesh.memory.max-value-bytes = %d"
                     .formatted(key, value.length, service.settings().maxValueBytes()));
           }
-          long expires = options.ttl().map(service::expiryMillis).orElse(MemoryCommand.NEVER);
           long expected = options.expected().orElse(MemoryCommand.ANY);
-          return propose(
-                  new MemoryCommand.Put(
-                      namespace,
-                      key,
-                      expected,
-                      expires,
-                      Bytes.wrap(value.clone()),
-                      service.settings().limits()))
+          MemoryCommand put =
+              new MemoryCommand.Put(
+                  namespace,
+                  key,
+                  expected,
+                  Bytes.wrap(value.clone()),
+                  service.lifetime(options),
+                  service.settings().limits());
+          return service
+              .checkSessions(List.of(options))
+              .thenCompose(alive -> propose(put.encode()))
               .thenApply(answer -> written(key, expected, answer));
         });
+  }
+
+  @Override
+  public CompletionStage<Counter> add(String key, long delta) {
+    return checked(
+        () -> {
+          service.checkName("key", key);
+          return propose(
+                  new MemoryCommand.Add(namespace, key, delta, service.settings().limits())
+                      .encode())
+              .thenApply(answer -> counter(key, delta, answer));
+        });
+  }
+
+  private Counter counter(String key, long delta, MemoryAnswer answer) {
+    if (answer.status() == Status.NO_COUNTER) {
+      throw new MemoryException(
+          Code.NO_COUNTER,
+          "cannot add %d to '%s': the value and the sum must be whole numbers of 64 bits; put a number there first"
+              .formatted(delta, key));
+    }
+    return new Counter(answer.detail(), written(key, MemoryCommand.ANY, answer));
+  }
+
+  @Override
+  public CompletionStage<Map<String, Long>> commit(Transaction transaction) {
+    return checked(
+        () -> {
+          Bytes command = command(transaction).encode();
+          if (command.length() > service.settings().maxTransactionBytes()) {
+            throw new MemoryException(
+                Code.TOO_LARGE,
+                "the transaction has %d bytes, more than mesh.memory.max-value-bytes = %d; divide it"
+                    .formatted(command.length(), service.settings().maxValueBytes()));
+          }
+          return service
+              .checkSessions(transaction.puts().stream().map(Transaction.Put::options).toList())
+              .thenCompose(alive -> propose(command))
+              .thenApply(answer -> versions(transaction, answer));
+        });
+  }
+
+  private Transact command(Transaction transaction) {
+    transaction.comparisons().forEach(it -> service.checkName("key", it.key()));
+    transaction.puts().forEach(it -> service.checkName("key", it.key()));
+    transaction.deletions().forEach(key -> service.checkName("key", key));
+    return new Transact(
+        namespace,
+        transaction.comparisons().stream()
+            .map(it -> new Transact.Comparison(it.key(), it.version()))
+            .toList(),
+        transaction.deletions(),
+        transaction.puts().stream()
+            .map(it -> new Transact.Value(it.key(), it.value(), service.lifetime(it.options())))
+            .toList(),
+        service.settings().limits());
+  }
+
+  private Map<String, Long> versions(Transaction transaction, MemoryAnswer answer) {
+    if (answer.status() == Status.MISMATCH) {
+      Transaction.Comparison failed = transaction.comparisons().get((int) answer.detail());
+      throw new MismatchException(failed.key(), failed.version(), answer.number());
+    }
+    List<String> keys = transaction.puts().stream().map(Transaction.Put::key).toList();
+    long version = written(String.join("', '", keys), MemoryCommand.ANY, answer) - keys.size();
+    Map<String, Long> versions = new LinkedHashMap<>();
+    for (String key : keys) {
+      versions.put(key, ++version);
+    }
+    return versions;
   }
 
   @Override
@@ -88,7 +165,7 @@ final class ReplicatedMemory implements Memory {
                 "version %d is less than 1; no entry has it".formatted(expected.get()));
           }
           long version = expected.orElse(MemoryCommand.ANY);
-          return propose(new MemoryCommand.Delete(namespace, key, version))
+          return propose(new MemoryCommand.Delete(namespace, key, version).encode())
               .thenApply(answer -> done(key, version, answer).status() == Status.DONE);
         });
   }
@@ -143,14 +220,19 @@ final class ReplicatedMemory implements Memory {
   public Source<Change, NotUsed> watch(String prefix, Optional<Long> since) {
     service.checkRange(prefix, "");
     return service.limited(
-        new Watch(service, query -> ask(query, Consistency.STALE), namespace, prefix)
+        new Watch(
+                service,
+                query -> ask(query, Consistency.STALE),
+                service.idleWatches(group),
+                namespace,
+                prefix)
             .source(since));
   }
 
-  private CompletionStage<MemoryAnswer> propose(MemoryCommand command) {
+  private CompletionStage<MemoryAnswer> propose(Bytes command) {
     return service
         .log()
-        .propose(group, command.encode())
+        .propose(group, command)
         .thenApply(applied -> MemoryAnswer.decode(applied.answer()));
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.memory.service;
 
+import dev.mesh.groups.calls.Watches;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.Change.Kind;
 import dev.mesh.memory.KeyValue;
@@ -14,19 +15,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.apache.pekko.NotUsed;
-import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A watch of one prefix: lists the existing entries, then asks repeatedly for later changes. It
- * asks for the changes since the listing's first page, so that it also gets those made during the
- * listing. Immutable; the stream holds the watch's position.
+ * A watch of one prefix: lists the existing entries, then reads later changes whenever {@link
+ * IdleWatches} wakes it up. It asks for the changes since the listing's first page, so that it also
+ * gets those made during the listing. Immutable; the stream holds the watch's position.
  */
 final class Watch {
   private final MemoryService service;
   private final Function<MemoryQuery, CompletionStage<Bytes>> replica;
+  private final IdleWatches idle;
   private final String namespace;
   private final String prefix;
 
@@ -36,8 +38,10 @@ final class Watch {
   Watch(
       MemoryService service,
       Function<MemoryQuery, CompletionStage<Bytes>> replica,
+      IdleWatches idle,
       String namespace,
       String prefix) {
+    this.idle = idle;
     this.service = service;
     this.replica = replica;
     this.namespace = namespace;
@@ -69,17 +73,13 @@ final class Watch {
         since
             .<Position>map(revision -> new Following(revision, false))
             .orElse(new Listing("", Optional.empty()));
-    return Source.unfoldAsync(
-            start,
-            position ->
-                step(position)
-                    .thenApply(step -> Optional.of(Pair.create(step.next(), step.changes()))))
-        .mapConcat(changes -> changes);
+    return Watches.follow(new Step(start, List.of()), (last, isOver) -> step(last.next(), isOver))
+        .mapConcat(Step::changes);
   }
 
-  private CompletionStage<Step> step(Position position) {
+  private CompletionStage<Step> step(Position position, BooleanSupplier isOver) {
     CompletionStage<Step> step =
-        position instanceof Listing listing ? list(listing) : follow((Following) position);
+        position instanceof Listing listing ? list(listing) : follow((Following) position, isOver);
     return step.exceptionallyCompose(failure -> waitForReplica(position, failure));
   }
 
@@ -107,7 +107,7 @@ final class Watch {
   }
 
   private CompletionStage<Step> stay(Position position) {
-    return service.afterInterval(
+    return service.afterPause(
         () -> CompletableFuture.completedStage(new Step(position, List.of())));
   }
 
@@ -127,12 +127,14 @@ final class Watch {
     return new Step(new Following(from, false), changes);
   }
 
-  private CompletionStage<Step> follow(Following following) {
+  private CompletionStage<Step> follow(Following following, BooleanSupplier isOver) {
+    if (following.idle()) {
+      return idle.await(namespace, prefix, following.since(), isOver)
+          .thenApply(since -> new Step(new Following(since, false), List.of()));
+    }
     MemoryQuery query =
         new MemoryQuery.Changes(namespace, prefix, following.since(), MemorySettings.PAGE_BYTES);
-    CompletionStage<Bytes> answer =
-        following.idle() ? service.afterInterval(() -> replica.apply(query)) : replica.apply(query);
-    return answer.thenApply(page -> followed(MemoryQuery.ChangesPage.decode(page)));
+    return replica.apply(query).thenApply(page -> followed(MemoryQuery.ChangesPage.decode(page)));
   }
 
   private static Step followed(MemoryQuery.ChangesPage page) {

@@ -3,6 +3,7 @@
  * dev.mesh.memory.service.MemoryService}. {@link dev.mesh.memory.service.ReplicatedMemory} turns
  * calls into commands and queries for the group of a namespace, {@link
  * dev.mesh.memory.service.Watch} follows changes, and {@link dev.mesh.memory.service.ExpiryKeeper}
- * removes expired entries. Uses {@code persistence}, and from {@code groups} only a size limit.
+ * removes expired entries. Uses {@code persistence}, {@code groups.calls} and the sessions of
+ * {@code lock}.
  */
 package dev.mesh.memory.service;

@@ -9,6 +9,7 @@ import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.raft.Role;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import java.time.Duration;
@@ -70,15 +71,6 @@ public final class ReplicatedGroups {
             });
   }
 
-  /**
-   * Creates the group of a machine that is registered already, unless the group exists.
-   *
-   * @param ready completes when this peer can reach group 0
-   */
-  public CompletionStage<Replicated> open(String name, CompletionStage<?> ready) {
-    return ready.thenCompose(done -> open(name));
-  }
-
   private CompletionStage<Replicated> open(String name) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     return retry(() -> create(name), deadlineNanos)
@@ -91,7 +83,22 @@ public final class ReplicatedGroups {
                             new ReplicatedGroup(name, group, logs::log, status, loop.group())));
   }
 
-  private CompletionStage<GroupId> create(String name) {
+  /** Waits until a new group has elected its leader. */
+  CompletionStage<GroupId> awaitAnswer(GroupId group) {
+    return retry(() -> logs.log().readIndex(group), System.nanoTime() + timeout.toNanos())
+        .thenApply(index -> group);
+  }
+
+  boolean hasReplica(GroupId group) {
+    return status.apply(group).isPresent();
+  }
+
+  boolean isLeader(GroupId group) {
+    return status.apply(group).filter(it -> it.role() == Role.LEADER).isPresent();
+  }
+
+  /** Adds a group to the directory, unless it is there. */
+  CompletionStage<GroupId> create(String name) {
     return logs.log()
         .propose(GroupId.META, new DirectoryCommand.CreateGroup(name).encode())
         .thenApply(applied -> groupIn(DirectoryAnswer.decode(applied.answer())));

@@ -22,7 +22,7 @@ import java.util.Optional;
 public record Schedule(
     String name, String when, ZoneId zone, Task task, Missed missed, Overlap overlap) {
 
-  /** What happens to times at which the mesh was down. */
+  /** The rule for times at which the mesh was down. */
   public enum Missed {
     /** The task runs once, for the latest of them. */
     LATEST,
@@ -32,7 +32,7 @@ public record Schedule(
     NONE
   }
 
-  /** What happens at a time while the task of an earlier time has not ended. */
+  /** The rule for a time that comes while the task of an earlier time has not ended. */
   public enum Overlap {
     /** The task runs beside it. Use {@link Task#limit} to let it wait instead. */
     ALLOW,

@@ -1,6 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.groups.calls.LeaderService;
+import dev.mesh.lock.Locks;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -13,6 +14,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.Desk.Lookup;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Optional;
@@ -37,6 +39,7 @@ final class DeskHost implements LeaderService {
   private final TaskMachine machine;
   private final DeskSettings settings;
   private final Supplier<HashPlacement> ring;
+  private final Locks sessions;
   private final RandomSource random = RandomGenerator.getDefault()::nextInt;
   private Optional<Desk> desk = Optional.empty();
   private Log log;
@@ -45,7 +48,12 @@ final class DeskHost implements LeaderService {
   private long lastEntryAt;
 
   DeskHost(
-      TaskNode node, TaskMachine machine, DeskSettings settings, Supplier<HashPlacement> ring) {
+      TaskNode node,
+      TaskMachine machine,
+      DeskSettings settings,
+      Supplier<HashPlacement> ring,
+      Locks sessions) {
+    this.sessions = sessions;
     this.node = node;
     this.machine = machine;
     this.settings = settings;
@@ -70,6 +78,23 @@ final class DeskHost implements LeaderService {
   /** Returns the desk; empty while another replica leads. */
   Optional<Desk> desk() {
     return desk;
+  }
+
+  void tick(WorkerLiveness present) {
+    desk.flatMap(it -> it.tick(present, node.now())).ifPresent(this::check);
+  }
+
+  /** Tells the desk which sessions have ended. After a failure, the next check asks again. */
+  private void check(Desk.Sessions outside) {
+    outside.unused().forEach(sessions::close);
+    sessions
+        .endedAmong(outside.inUse())
+        .thenAccept(
+            ended -> {
+              if (!ended.isEmpty()) {
+                node.run(() -> desk.ifPresent(it -> it.sessionsEnded(ended)));
+              }
+            });
   }
 
   /** Returns the term of the desk. */

@@ -1,5 +1,9 @@
 package dev.mesh.task.service;
 
+import dev.mesh.lock.LockException;
+import dev.mesh.lock.service.KeptSession;
+import dev.mesh.lock.service.LockService;
+import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
@@ -35,15 +39,53 @@ final class MeshClaims implements TaskClaims {
   private static final Set<TaskStatus> FAILED = EnumSet.of(TaskStatus.QUEUED, TaskStatus.FAILED);
 
   private final LedgerClient ledger;
+  private final LockService sessions;
   private final int maxResult;
 
-  MeshClaims(LedgerClient ledger, int maxResult) {
+  MeshClaims(LedgerClient ledger, LockService sessions, int maxResult) {
     this.ledger = ledger;
+    this.sessions = sessions;
     this.maxResult = maxResult;
   }
 
   @Override
   public CompletionStage<List<Claimed>> claim(Claim claim) {
+    Optional<TasksException> refusal = ledger.refusal();
+    if (refusal.isPresent()) {
+      return CompletableFuture.failedStage(refusal.get());
+    }
+    return claim
+        .session()
+        .map(id -> sessions.renew(id).thenCompose(renewed -> claimUnder(id, claim)))
+        .orElseGet(
+            () ->
+                sessions
+                    .keep("worker " + claim.worker(), claim.lease())
+                    .thenCompose(kept -> claimUnder(kept, claim)))
+        .exceptionallyCompose(MeshClaims::translate);
+  }
+
+  /**
+   * Keeps a new session alive while the claim waits. The session ends unless the program gets
+   * tasks.
+   */
+  private CompletionStage<List<Claimed>> claimUnder(KeptSession session, Claim claim) {
+    return claimUnder(session.id(), claim)
+        .whenComplete(
+            (tasks, failure) -> {
+              if (failure == null && !tasks.isEmpty()) {
+                session.handOver();
+              } else {
+                session.close();
+              }
+            });
+  }
+
+  /**
+   * Claims tasks, and then renews the session. Returns no tasks if the session has ended during the
+   * wait.
+   */
+  private CompletionStage<List<Claimed>> claimUnder(String session, Claim claim) {
     Call.Wanted wanted =
         new Call.Wanted(claim.kinds(), claim.capabilities(), claim.task(), claim.max());
     PeerId name = new PeerId(claim.worker());
@@ -52,13 +94,41 @@ final class MeshClaims implements TaskClaims {
             number ->
                 new Call.Claim(
                     number,
-                    new WorkerId(name, number, claim.lease().toMillis()),
+                    new WorkerId(name, number, Optional.of(session)),
                     wanted,
                     claim.maxWait().toMillis(),
+                    claim.session().isEmpty(),
                     false),
             claim.maxWait())
         .thenApply(
-            answer -> ((Answer.Claimed) answer).tasks().stream().map(MeshClaims::task).toList());
+            answer -> ((Answer.Claimed) answer).tasks().stream().map(MeshClaims::task).toList())
+        .thenCompose(
+            tasks ->
+                sessions
+                    .renew(session)
+                    .handle((renewed, failure) -> hasEnded(failure) ? List.of() : tasks));
+  }
+
+  private static boolean hasEnded(Throwable failure) {
+    return Failures.unwrap(failure) instanceof LockException it
+        && it.code() == LockException.Code.NO_SESSION;
+  }
+
+  /** Turns the failure of a session into a {@link TasksException}. */
+  private static <T> CompletionStage<T> translate(Throwable failure) {
+    if (!(Failures.unwrap(failure) instanceof LockException cause)) {
+      return CompletableFuture.failedStage(failure);
+    }
+    return CompletableFuture.failedStage(
+        switch (cause.code()) {
+          case INVALID -> new InvalidTaskException(cause.getMessage());
+          case NO_SESSION, HELD ->
+              new TasksException(
+                  Code.CONFLICT,
+                  "the lease has ended with its session; drop your work, and claim again");
+          case TOO_MUCH -> new TasksException(Code.TOO_MUCH, cause.getMessage());
+          case UNAVAILABLE -> new TasksException(Code.UNAVAILABLE, cause.getMessage());
+        });
   }
 
   private static Claimed task(AwardedTask award) {
@@ -78,9 +148,20 @@ final class MeshClaims implements TaskClaims {
   public CompletionStage<TaskView> renew(String id, long token, Optional<String> progress) {
     Task.checkId(id);
     return change(
-        token,
-        number -> new Call.Renew(number, id, token, progress.map(Execution::shortenProgress)),
-        HELD);
+            token,
+            number ->
+                new Call.Progress(number, id, token, progress.map(Execution::shortenProgress)),
+            HELD)
+        .thenCompose(task -> renewSession(task).thenApply(renewed -> TaskViews.of(task, true)))
+        .exceptionallyCompose(MeshClaims::translate);
+  }
+
+  private CompletionStage<Void> renewSession(Answer.TaskView task) {
+    return task.record()
+        .award()
+        .flatMap(award -> award.worker().session())
+        .map(sessions::renew)
+        .orElse(CompletableFuture.completedStage(null));
   }
 
   @Override
@@ -99,9 +180,14 @@ final class MeshClaims implements TaskClaims {
   private CompletionStage<TaskView> finish(String id, long token, Outcome how, Bytes output) {
     Result result = new Result(Task.checkId(id), token, 0, how, output);
     return change(
-        token,
-        number -> new Call.Finish(number, result),
-        how == Outcome.SUCCESS ? EnumSet.of(TaskStatus.COMPLETED) : FAILED);
+            token,
+            number -> new Call.Finish(number, result),
+            how == Outcome.SUCCESS ? EnumSet.of(TaskStatus.COMPLETED) : FAILED)
+        .thenApply(
+            task -> {
+              renewSession(task); // for the program's other tasks
+              return TaskViews.of(task, true);
+            });
   }
 
   /**
@@ -109,7 +195,7 @@ final class MeshClaims implements TaskClaims {
    *
    * @param expected the states of the task that show that the call counted
    */
-  private CompletionStage<TaskView> change(
+  private CompletionStage<Answer.TaskView> change(
       long token, Function<Long, Call> make, Set<TaskStatus> expected) {
     if (token < 1) {
       throw new InvalidTaskException(
@@ -117,11 +203,12 @@ final class MeshClaims implements TaskClaims {
     }
     return ledger
         .call(make, Duration.ZERO)
-        .thenApply(answer -> TaskViews.of(((Answer.Found) answer).task(), true))
+        .thenApply(answer -> ((Answer.Found) answer).task())
         .thenApply(
-            task -> {
+            found -> {
+              TaskView task = TaskViews.of(found, false);
               if (task.token() == token && expected.contains(task.status())) {
-                return task;
+                return found;
               }
               throw new TasksException(
                   Code.CONFLICT,

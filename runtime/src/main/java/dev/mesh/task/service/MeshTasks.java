@@ -1,11 +1,13 @@
 package dev.mesh.task.service;
 
+import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
@@ -44,7 +46,10 @@ public final class MeshTasks implements Tasks {
    * @param readOnly returns the reason why this peer refuses writes now, if it does
    */
   public record Mesh(
-      Supplier<GroupId> ledger, Supplier<ReplicatedLog> log, Supplier<Optional<String>> readOnly) {}
+      Supplier<GroupId> ledger,
+      Supplier<ReplicatedLog> log,
+      Supplier<Optional<String>> readOnly,
+      LockService sessions) {}
 
   private final Mesh mesh;
   private final LedgerClient ledger;
@@ -224,6 +229,11 @@ public final class MeshTasks implements Tasks {
   }
 
   @Override
+  public CompletionStage<TaskView> assign(String id, PeerId peer) {
+    return change(number -> new Call.Assign(number, Task.checkId(id), peer));
+  }
+
+  @Override
   public CompletionStage<TaskView> signal(String id, String name, byte[] value) {
     Task.checkId(id);
     Task.checkStep(name);
@@ -257,7 +267,7 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public TaskClaims claims() {
-    return new MeshClaims(ledger, maxPayload);
+    return new MeshClaims(ledger, mesh.sessions(), maxPayload);
   }
 
   // ---- groups

@@ -2,6 +2,7 @@ package dev.mesh.task.service;
 
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.link.EventLoop;
+import dev.mesh.lock.Locks;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -227,7 +228,7 @@ public final class TaskNode {
     WorkerLiveness present = peer.present().get();
     worker.tick(now());
     calls.tick(now());
-    desk().ifPresent(desk -> desk.tick(present, now()));
+    host.ifPresent(it -> it.tick(present));
     if (mustSeekLeader(present)) {
       seekLeader(present);
     }
@@ -308,8 +309,8 @@ public final class TaskNode {
    * Creates the host of the desk, which works beside this peer's replica of the ledger while the
    * replica leads. Any thread.
    */
-  public LeaderService createDeskHost(TaskMachine machine) {
-    DeskHost service = new DeskHost(this, machine, deskSettings, peer.ring());
+  public LeaderService createDeskHost(TaskMachine machine, Locks sessions) {
+    DeskHost service = new DeskHost(this, machine, deskSettings, peer.ring(), sessions);
     run(() -> host = Optional.of(service));
     return service;
   }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -82,8 +83,7 @@ final class LinkEndpoints implements AutoCloseable {
               new LinkTransport.Settings(
                   mesh,
                   self,
-                  "127.0.0.1",
-                  port,
+                  new LinkTransport.LocalAddresses("127.0.0.1", port, Optional.empty()),
                   MAX_FRAME,
                   1 << 20,
                   new LinkTransport.Timing(

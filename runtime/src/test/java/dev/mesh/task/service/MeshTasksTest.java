@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.mesh.MeshOfOne;
+import dev.mesh.peer.Peer;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.directory.Directory;
@@ -293,7 +294,8 @@ class MeshTasksTest {
         new MeshTasks.Mesh(
             directory::ledger,
             ReplicatedLogExtension.get(app.system())::log,
-            () -> Optional.of("this peer is read-only"));
+            () -> Optional.of("this peer is read-only"),
+            Peer.get(app.system()).locks());
     TaskSettings settings = TaskSettings.of(app.system().settings().config());
     Tasks there =
         new MeshTasks(

@@ -9,9 +9,15 @@ import dev.mesh.protocols.Bytes;
  *
  * @param number depends on command and status: the key's version after a put, a deletion or a
  *     mismatch (0 if the key does not exist); how many entries an expiry has deleted; how many keys
- *     or bytes a full memory holds
+ *     or bytes a full memory holds; the version of a transaction's last value
+ * @param detail the new value of a counter, or the position of the comparison that has failed a
+ *     transaction; otherwise 0
  */
-public record MemoryAnswer(Status status, long number) {
+public record MemoryAnswer(Status status, long number, long detail) {
+  MemoryAnswer(Status status, long number) {
+    this(status, number, 0);
+  }
+
   /** The outcome of a command. The order is part of the binary form. */
   public enum Status {
     DONE,
@@ -24,15 +30,17 @@ public record MemoryAnswer(Status status, long number) {
     /** Another key would exceed the {@link MemoryLimits}. Nothing was changed. */
     TOO_MANY_KEYS,
     /** The added bytes would exceed the {@link MemoryLimits}. Nothing was changed. */
-    TOO_MANY_BYTES
+    TOO_MANY_BYTES,
+    /** The value is no whole number, or the sum would not fit into 64 bits. Nothing was changed. */
+    NO_COUNTER
   }
 
   Bytes encode() {
-    return new BinaryWriter(1 + Long.BYTES).constant(status).i64(number).done();
+    return new BinaryWriter(1 + 2 * Long.BYTES).constant(status).i64(number).i64(detail).done();
   }
 
   public static MemoryAnswer decode(Bytes answer) {
     BinaryReader in = new BinaryReader(answer);
-    return new MemoryAnswer(in.constant(Status.values()), in.i64());
+    return new MemoryAnswer(in.constant(Status.values()), in.i64(), in.i64());
   }
 }

@@ -4,7 +4,6 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -42,33 +41,38 @@ public sealed interface MemoryCommand {
    * Stores a value, if the key has the expected version and the memory stays within its limits.
    *
    * @param expected {@link #ANY}, {@link #ABSENT} or the version that the key must have
-   * @param expiresAtMillis milliseconds since the epoch, or {@link #NEVER}
    * @param limits what the memory of the group may hold; a put that adds nothing is always accepted
    */
   record Put(
       String namespace,
       String key,
       long expected,
-      long expiresAtMillis,
       Bytes value,
+      Lifetime lifetime,
       MemoryLimits limits)
       implements MemoryCommand {
     static final int KIND = 4;
 
     @Override
     public void writeTo(BinaryWriter out) {
-      out.u8(KIND).text(namespace).text(key).i64(expected).i64(expiresAtMillis).bytes(value);
+      out.u8(KIND).text(namespace).text(key).i64(expected).bytes(value);
+      lifetime.writeTo(out);
       limits.writeTo(out);
     }
 
     private static Put readFrom(BinaryReader in) {
       return new Put(
-          in.text(), in.text(), in.i64(), in.i64(), in.bytes(), MemoryLimits.readFrom(in));
+          in.text(),
+          in.text(),
+          in.i64(),
+          in.bytes(),
+          Lifetime.readFrom(in),
+          MemoryLimits.readFrom(in));
     }
 
     @Override
     public int size() {
-      return 96 + namespace.length() + key.length() + value.length();
+      return 128 + namespace.length() + key.length() + value.length();
     }
   }
 
@@ -91,8 +95,82 @@ public sealed interface MemoryCommand {
     }
   }
 
+  /** Adds to a counter, which is a value in decimal digits. A missing key counts as 0. */
+  record Add(String namespace, String key, long delta, MemoryLimits limits)
+      implements MemoryCommand {
+    static final int KIND = 1;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      limits.writeTo(out.u8(KIND).text(namespace).text(key).i64(delta));
+    }
+
+    @Override
+    public int size() {
+      return 64 + namespace.length() + key.length();
+    }
+  }
+
   /**
-   * Deletes entries that have expired. An entry that was written again after it was listed stays.
+   * Deletes keys and then puts values, if all comparisons hold and the result stays within the
+   * limits. No key may be changed twice. The values get consecutive versions.
+   */
+  record Transact(
+      String namespace,
+      List<Comparison> comparisons,
+      List<String> deletions,
+      List<Value> values,
+      MemoryLimits limits)
+      implements MemoryCommand {
+    static final int KIND = 5;
+
+    /** The version that a key must have, or {@link MemoryCommand#ABSENT}. */
+    public record Comparison(String key, long version) {}
+
+    /** The new value of a key. */
+    public record Value(String key, Bytes bytes, Lifetime lifetime) {}
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(namespace);
+      out.list(comparisons, (it, to) -> to.text(it.key).i64(it.version)).texts(deletions);
+      out.list(values, (it, to) -> it.lifetime.writeTo(to.text(it.key).bytes(it.bytes)));
+      limits.writeTo(out);
+    }
+
+    private static Transact readFrom(BinaryReader in) {
+      return new Transact(
+          in.text(),
+          in.list(it -> new Comparison(it.text(), it.i64())),
+          in.texts(),
+          in.list(it -> new Value(it.text(), it.bytes(), Lifetime.readFrom(it))),
+          MemoryLimits.readFrom(in));
+    }
+
+    @Override
+    public int size() {
+      return 256 + values.stream().mapToInt(it -> 64 + it.bytes.length()).sum();
+    }
+  }
+
+  /** Deletes entries of ended sessions. An entry stays if it is no longer bound to one of them. */
+  record DropOrphans(List<String> sessions, List<Due> due) implements MemoryCommand {
+    static final int KIND = 6;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      Due.writeAll(due, out.u8(KIND).texts(sessions));
+    }
+
+    @Override
+    public int size() {
+      return 64 * (1 + due.size());
+    }
+  }
+
+  /**
+   * Deletes entries that have expired. An entry stays if a write has given it more time since it
+   * was listed.
    *
    * @param nowMillis the clock of the peer that sends the command; replicas read no clock
    */
@@ -111,20 +189,14 @@ public sealed interface MemoryCommand {
     }
   }
 
-  /** An entry that may have expired, in the version that it had when it was listed. */
-  record Due(String namespace, String key, long version) {
+  /** An entry whose lifetime may be over. */
+  record Due(String namespace, String key) {
     static void writeAll(List<Due> all, BinaryWriter out) {
-      out.i32(all.size());
-      all.forEach(due -> out.text(due.namespace).text(due.key).i64(due.version));
+      out.list(all, (due, to) -> to.text(due.namespace).text(due.key));
     }
 
     static List<Due> readAll(BinaryReader in) {
-      int count = in.count();
-      List<Due> all = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        all.add(new Due(in.text(), in.text(), in.i64()));
-      }
-      return all;
+      return in.list(it -> new Due(it.text(), it.text()));
     }
   }
 
@@ -150,6 +222,9 @@ public sealed interface MemoryCommand {
       case Put.KIND -> Put.readFrom(in);
       case Delete.KIND -> new Delete(in.text(), in.text(), in.i64());
       case Expire.KIND -> new Expire(in.i64(), Due.readAll(in));
+      case Add.KIND -> new Add(in.text(), in.text(), in.i64(), MemoryLimits.readFrom(in));
+      case Transact.KIND -> Transact.readFrom(in);
+      case DropOrphans.KIND -> new DropOrphans(in.texts(), Due.readAll(in));
       default -> throw unknown("kind " + kind);
     };
   }

@@ -8,15 +8,14 @@ import dev.mesh.protocols.Bytes;
  * The value of a key.
  *
  * @param version 1 or more; each write of the key gives it a higher version, also after a deletion
- * @param expiresAtMillis milliseconds since the epoch, or {@link MemoryCommand#NEVER}
  */
-public record MemoryEntry(long version, long expiresAtMillis, Bytes value) {
+public record MemoryEntry(long version, Bytes value, Lifetime lifetime) {
   int size() {
-    return 2 * Long.BYTES + Integer.BYTES + value.length();
+    return Long.BYTES + Integer.BYTES + value.length() + lifetime.size();
   }
 
   void writeTo(BinaryWriter out) {
-    out.i64(version).i64(expiresAtMillis).bytes(value);
+    lifetime.writeTo(out.i64(version).bytes(value));
   }
 
   Bytes encode() {
@@ -26,7 +25,7 @@ public record MemoryEntry(long version, long expiresAtMillis, Bytes value) {
   }
 
   static MemoryEntry readFrom(BinaryReader in) {
-    return new MemoryEntry(in.i64(), in.i64(), in.bytes());
+    return new MemoryEntry(in.i64(), in.bytes(), Lifetime.readFrom(in));
   }
 
   static MemoryEntry decode(Bytes stored) {

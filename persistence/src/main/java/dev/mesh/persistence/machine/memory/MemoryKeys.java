@@ -11,20 +11,22 @@ import java.util.Arrays;
  *
  * <ul>
  *   <li>{@code 0x11}, namespace, key: the {@link MemoryEntry}, which is the value itself
- *   <li>{@code 0x12}, expiry time (8 bytes), namespace, key: the version of an entry that expires
+ *   <li>{@code 0x12}, expiry time (8 bytes), namespace, key: marks an entry that expires
  *   <li>{@code 0x13}, revision (8 bytes): one of the latest changes, see {@link MemoryChange.Row}
  *   <li>{@code 0x14}: the {@link MemoryTotals}
+ *   <li>{@code 0x15}, session, namespace, key: marks an entry that ends with a session
  * </ul>
  *
- * The length of the namespace (2 bytes) precedes it. So entries are sorted by the bytes of their
- * keys, expiries by time and changes by revision. The namespace decides which group has an entry.
- * {@code GroupKeys} says where a group's rows lie in the peer's store.
+ * The length of a namespace or session (2 bytes) precedes it. So entries are sorted by the bytes of
+ * their keys, expiries by time and changes by revision. The namespace decides which group has an
+ * entry. {@code GroupKeys} says where a group's rows lie in the peer's store.
  */
 final class MemoryKeys {
   private static final byte ENTRY = 0x11;
   private static final byte EXPIRY = 0x12;
   private static final byte CHANGE = 0x13;
   private static final byte TOTALS = 0x14;
+  private static final byte BINDING = 0x15;
 
   private static final int MAX_NAMESPACE_BYTES = 0xFFFF;
 
@@ -47,7 +49,7 @@ final class MemoryKeys {
   }
 
   static String keyOfEntry(byte[] entry) {
-    int from = 1 + Short.BYTES + (ByteBuffer.wrap(entry).getShort(1) & 0xFFFF);
+    int from = 1 + Short.BYTES + lengthAt(entry, 1);
     return new String(entry, from, entry.length - from, StandardCharsets.UTF_8);
   }
 
@@ -65,15 +67,51 @@ final class MemoryKeys {
     return numbered(EXPIRY, millis);
   }
 
-  static String namespaceOfExpiry(byte[] expiry) {
-    int length = ByteBuffer.wrap(expiry).getShort(1 + Long.BYTES) & 0xFFFF;
-    return new String(expiry, 1 + Long.BYTES + Short.BYTES, length, StandardCharsets.UTF_8);
+  static MemoryCommand.Due dueOfExpiry(byte[] expiry) {
+    return due(expiry, 1 + Long.BYTES);
   }
 
-  static String keyOfExpiry(byte[] expiry) {
-    int length = ByteBuffer.wrap(expiry).getShort(1 + Long.BYTES) & 0xFFFF;
-    int from = 1 + Long.BYTES + Short.BYTES + length;
-    return new String(expiry, from, expiry.length - from, StandardCharsets.UTF_8);
+  static byte[] binding(String session, String namespace, String key) {
+    byte[] first = bindingsOf(session);
+    return name(
+        ByteBuffer.allocate(first.length + nameSize(namespace, key)).put(first), namespace, key);
+  }
+
+  /** Returns the first key of all bindings to a session. */
+  static byte[] bindingsOf(String session) {
+    return name(ByteBuffer.allocate(1 + nameSize(session, "")).put(BINDING), session, "");
+  }
+
+  /** Returns the first key after all bindings to a session. */
+  static byte[] bindingsAfter(String session) {
+    byte[] end = bindingsOf(session);
+    end[end.length - 1]++;
+    return end;
+  }
+
+  static byte[] bindingsEnd() {
+    return new byte[] {BINDING + 1};
+  }
+
+  static String sessionOfBinding(byte[] binding) {
+    return new String(binding, 1 + Short.BYTES, lengthAt(binding, 1), StandardCharsets.UTF_8);
+  }
+
+  static MemoryCommand.Due dueOfBinding(byte[] binding) {
+    return due(binding, 1 + Short.BYTES + lengthAt(binding, 1));
+  }
+
+  /** Reads the namespace and the key that begin at {@code offset}. */
+  private static MemoryCommand.Due due(byte[] row, int offset) {
+    int length = lengthAt(row, offset);
+    int key = offset + Short.BYTES + length;
+    return new MemoryCommand.Due(
+        new String(row, offset + Short.BYTES, length, StandardCharsets.UTF_8),
+        new String(row, key, row.length - key, StandardCharsets.UTF_8));
+  }
+
+  private static int lengthAt(byte[] row, int offset) {
+    return ByteBuffer.wrap(row).getShort(offset) & 0xFFFF;
   }
 
   static byte[] change(long revision) {

@@ -7,9 +7,14 @@ import dev.mesh.persistence.machine.WriteBackCache;
 import dev.mesh.persistence.machine.memory.MemoryAnswer.Status;
 import dev.mesh.persistence.machine.memory.MemoryChange.Kind;
 import dev.mesh.persistence.machine.memory.MemoryChange.Row;
+import dev.mesh.persistence.machine.memory.MemoryCommand.Transact;
 import dev.mesh.protocols.BinaryReader.MalformedException;
-import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Applies the commands of the shared memory: versioned values under keys, in the namespaces of one
@@ -17,8 +22,10 @@ import dev.mesh.protocols.Bytes;
  *
  * <ul>
  *   <li>Where a value is stored: {@link MemoryKeys}.
- *   <li>When a write is accepted: {@link #put} and {@link #delete}.
- *   <li>How an entry expires: {@link #expire}. Until then it stays visible.
+ *   <li>When a write is accepted: {@link #put}, {@link #delete}, {@link #add} and {@link
+ *       #transact}.
+ *   <li>How an entry expires or ends with its session: {@link #expire}. Until then it stays
+ *       visible.
  *   <li>How reads, lists and watches are answered: {@link MemoryQueries}.
  * </ul>
  *
@@ -63,7 +70,16 @@ public final class MemoryMachine implements MachinePart {
     } else if (command instanceof MemoryCommand.Delete it) {
       return delete(it, changes);
     } else if (command instanceof MemoryCommand.Expire it) {
-      return expire(it, changes);
+      return expire(it.due(), lifetime -> lifetime.hasExpired(it.nowMillis()), changes);
+    } else if (command instanceof MemoryCommand.DropOrphans it) {
+      return expire(
+          it.due(),
+          lifetime -> lifetime.session().filter(it.sessions()::contains).isPresent(),
+          changes);
+    } else if (command instanceof MemoryCommand.Add it) {
+      return add(it, changes);
+    } else if (command instanceof Transact it) {
+      return transact(it, changes);
     }
     throw new IllegalStateException("no rule for " + command);
   }
@@ -79,23 +95,97 @@ public final class MemoryMachine implements MachinePart {
     if (put.expected() != MemoryCommand.ANY && put.expected() != current) {
       return new MemoryAnswer(Status.MISMATCH, current);
     }
+    MemoryEntry entry = nextEntry(put.value(), put.lifetime());
+    Optional<MemoryAnswer> refusal = refusal(totals().replaced(row, old, entry), put.limits());
+    if (refusal.isEmpty()) {
+      replace(new Row(Kind.PUT, put.namespace(), put.key()), old, entry, changes);
+    }
+    return refusal.orElse(new MemoryAnswer(Status.DONE, entry.version()));
+  }
+
+  private MemoryEntry nextEntry(Bytes value, Lifetime lifetime) {
+    return new MemoryEntry(totals().revision() + 1, value, lifetime);
+  }
+
+  /** Refuses a change that lets the memory grow beyond a limit. */
+  private Optional<MemoryAnswer> refusal(MemoryTotals next, MemoryLimits limits) {
     MemoryTotals now = totals();
-    MemoryEntry entry = new MemoryEntry(now.revision() + 1, put.expiresAtMillis(), put.value());
-    MemoryTotals next = now.replaced(row, old, entry);
-    if (next.keys() > now.keys() && next.keys() > put.limits().maxKeys()) {
-      return new MemoryAnswer(Status.TOO_MANY_KEYS, now.keys());
-    } else if (next.bytes() > now.bytes() && next.bytes() > put.limits().maxBytes()) {
-      return new MemoryAnswer(Status.TOO_MANY_BYTES, now.bytes());
+    if (next.keys() > now.keys() && next.keys() > limits.maxKeys()) {
+      return Optional.of(new MemoryAnswer(Status.TOO_MANY_KEYS, now.keys()));
+    } else if (next.bytes() > now.bytes() && next.bytes() > limits.maxBytes()) {
+      return Optional.of(new MemoryAnswer(Status.TOO_MANY_BYTES, now.bytes()));
     }
-    removeExpiry(put.namespace(), put.key(), old, changes);
-    recordChange(next, new Row(Kind.PUT, put.namespace(), put.key()), changes);
-    rows.put(row, entry.encode(), changes);
-    if (put.expiresAtMillis() != MemoryCommand.NEVER) {
-      changes.put(
-          MemoryKeys.expiry(put.expiresAtMillis(), put.namespace(), put.key()),
-          new BinaryWriter(Long.BYTES).i64(entry.version()).done());
+    return Optional.empty();
+  }
+
+  /** Adds to a counter. The entry keeps its lifetime. */
+  private MemoryAnswer add(MemoryCommand.Add add, GroupChanges changes) {
+    MemoryEntry old = entry(MemoryKeys.entry(add.namespace(), add.key()));
+    long sum;
+    try {
+      sum = Math.addExact(old == null ? 0 : parseCounter(old.value()), add.delta());
+    } catch (NumberFormatException | ArithmeticException e) {
+      return new MemoryAnswer(Status.NO_COUNTER, versionOf(old));
     }
-    return new MemoryAnswer(Status.DONE, entry.version());
+    Bytes value = Bytes.utf8(Long.toString(sum));
+    Lifetime lifetime = old == null ? Lifetime.FOR_EVER : old.lifetime();
+    MemoryAnswer answer =
+        put(
+            new MemoryCommand.Put(
+                add.namespace(), add.key(), MemoryCommand.ANY, value, lifetime, add.limits()),
+            changes);
+    return new MemoryAnswer(answer.status(), answer.number(), sum);
+  }
+
+  /** Reads ASCII only, because replicas on different JDKs may disagree about other digits. */
+  private static long parseCounter(Bytes value) {
+    return Long.parseLong(new String(value.toArray(), StandardCharsets.US_ASCII).trim());
+  }
+
+  /** Checks all comparisons and the limits before it changes the first key. */
+  private MemoryAnswer transact(Transact transaction, GroupChanges changes) {
+    String namespace = transaction.namespace();
+    Optional<MemoryAnswer> refusal =
+        mismatch(transaction).or(() -> refusal(totalsAfter(transaction), transaction.limits()));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    for (String key : transaction.deletions()) {
+      delete(new MemoryCommand.Delete(namespace, key, MemoryCommand.ANY), changes);
+    }
+    for (Transact.Value value : transaction.values()) {
+      MemoryEntry old = entry(MemoryKeys.entry(namespace, value.key()));
+      replace(
+          new Row(Kind.PUT, namespace, value.key()),
+          old,
+          nextEntry(value.bytes(), value.lifetime()),
+          changes);
+    }
+    return new MemoryAnswer(Status.DONE, totals().revision());
+  }
+
+  private Optional<MemoryAnswer> mismatch(Transact transaction) {
+    for (int position = 0; position < transaction.comparisons().size(); position++) {
+      Transact.Comparison comparison = transaction.comparisons().get(position);
+      long current = versionOf(entry(MemoryKeys.entry(transaction.namespace(), comparison.key())));
+      if (current != comparison.version()) {
+        return Optional.of(new MemoryAnswer(Status.MISMATCH, current, position));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private MemoryTotals totalsAfter(Transact transaction) {
+    MemoryTotals next = totals();
+    for (String key : transaction.deletions()) {
+      byte[] row = MemoryKeys.entry(transaction.namespace(), key);
+      next = next.replaced(row, entry(row), null);
+    }
+    for (Transact.Value value : transaction.values()) {
+      byte[] row = MemoryKeys.entry(transaction.namespace(), value.key());
+      next = next.replaced(row, entry(row), nextEntry(value.bytes(), value.lifetime()));
+    }
+    return next;
   }
 
   private MemoryAnswer delete(MemoryCommand.Delete delete, GroupChanges changes) {
@@ -107,39 +197,54 @@ public final class MemoryMachine implements MachinePart {
     if (old == null) {
       return new MemoryAnswer(Status.NOT_FOUND, 0);
     }
-    remove(new Row(Kind.DELETE, delete.namespace(), delete.key()), old, changes);
+    replace(new Row(Kind.DELETE, delete.namespace(), delete.key()), old, null, changes);
     return new MemoryAnswer(Status.DONE, totals.revision());
   }
 
-  /** Deletes the listed entries that have expired and still have the listed version. */
-  private MemoryAnswer expire(MemoryCommand.Expire expire, GroupChanges changes) {
+  /** Deletes the listed entries whose lifetime is over. */
+  private MemoryAnswer expire(
+      List<MemoryCommand.Due> listed, Predicate<Lifetime> isOver, GroupChanges changes) {
     int expired = 0;
-    for (MemoryCommand.Due due : expire.due()) {
+    for (MemoryCommand.Due due : listed) {
       MemoryEntry old = entry(MemoryKeys.entry(due.namespace(), due.key()));
-      if (old != null
-          && old.version() == due.version()
-          && old.expiresAtMillis() != MemoryCommand.NEVER
-          && old.expiresAtMillis() <= expire.nowMillis()) {
-        remove(new Row(Kind.EXPIRE, due.namespace(), due.key()), old, changes);
+      if (old != null && isOver.test(old.lifetime())) {
+        replace(new Row(Kind.EXPIRE, due.namespace(), due.key()), old, null, changes);
         expired++;
       }
     }
     return new MemoryAnswer(Status.DONE, expired);
   }
 
-  private void remove(Row change, MemoryEntry old, GroupChanges changes) {
+  /**
+   * Changes the entry of a key.
+   *
+   * @param old null if the key does not exist
+   * @param next null to delete the key
+   */
+  private void replace(Row change, MemoryEntry old, MemoryEntry next, GroupChanges changes) {
     byte[] row = MemoryKeys.entry(change.namespace(), change.key());
-    MemoryTotals next = totals().replaced(row, old, null);
-    removeExpiry(change.namespace(), change.key(), old, changes);
-    rows.delete(row, changes);
-    recordChange(next, change, changes);
+    if (old != null) {
+      indexRows(change, old.lifetime()).forEach(changes::delete);
+    }
+    if (next == null) {
+      rows.delete(row, changes);
+    } else {
+      rows.put(row, next.encode(), changes);
+      indexRows(change, next.lifetime()).forEach(index -> changes.put(index, Bytes.EMPTY));
+    }
+    recordChange(totals().replaced(row, old, next), change, changes);
   }
 
-  private static void removeExpiry(
-      String namespace, String key, MemoryEntry old, GroupChanges changes) {
-    if (old != null && old.expiresAtMillis() != MemoryCommand.NEVER) {
-      changes.delete(MemoryKeys.expiry(old.expiresAtMillis(), namespace, key));
+  /** Returns the rows by which an entry is found when its lifetime is over. */
+  private static List<byte[]> indexRows(Row name, Lifetime lifetime) {
+    List<byte[]> indexes = new ArrayList<>(0);
+    if (lifetime.expires()) {
+      indexes.add(MemoryKeys.expiry(lifetime.expiresAtMillis(), name.namespace(), name.key()));
     }
+    lifetime
+        .session()
+        .ifPresent(id -> indexes.add(MemoryKeys.binding(id, name.namespace(), name.key())));
+    return indexes;
   }
 
   /** Stores a change for watchers under the revision of {@code next}, and drops the oldest one. */

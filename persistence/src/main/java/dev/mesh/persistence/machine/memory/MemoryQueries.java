@@ -8,7 +8,7 @@ import dev.mesh.persistence.machine.memory.MemoryQuery.DuePage;
 import dev.mesh.persistence.machine.memory.MemoryQuery.Found;
 import dev.mesh.persistence.machine.memory.MemoryQuery.Keyed;
 import dev.mesh.persistence.machine.memory.MemoryQuery.Page;
-import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +39,12 @@ final class MemoryQueries {
         return expired(view, it).encode();
       } else if (query instanceof MemoryQuery.Totals) {
         return totals(view).encode();
+      } else if (query instanceof MemoryQuery.Sessions it) {
+        return new BinaryWriter(64).texts(sessions(view, it)).done();
+      } else if (query instanceof MemoryQuery.BoundTo it) {
+        return boundTo(view, it).encode();
+      } else if (query instanceof MemoryQuery.ChangedKeys it) {
+        return changedKeys(view, it).encode();
       }
       throw new IllegalStateException("no answer to " + query);
     }
@@ -88,14 +94,53 @@ final class MemoryQueries {
     view.scan(
         MemoryKeys.expiriesFrom(0),
         MemoryKeys.expiriesFrom(query.nowMillis() + 1),
-        (row, version) -> {
-          due.add(
-              new Due(
-                  MemoryKeys.namespaceOfExpiry(row),
-                  MemoryKeys.keyOfExpiry(row),
-                  new BinaryReader(version).i64()));
+        (row, empty) -> {
+          due.add(MemoryKeys.dueOfExpiry(row));
           return due.size() < query.limit();
         });
     return new DuePage(due);
+  }
+
+  /** Reads one row of each session, and jumps over its other rows. */
+  private static List<String> sessions(GroupView view, MemoryQuery.Sessions query) {
+    List<String> found = new ArrayList<>();
+    for (int scans = 0; scans == found.size() && scans < query.limit(); scans++) {
+      view.scan(
+          MemoryKeys.bindingsAfter(found.isEmpty() ? query.after() : found.get(scans - 1)),
+          MemoryKeys.bindingsEnd(),
+          (row, empty) -> {
+            found.add(MemoryKeys.sessionOfBinding(row));
+            return false;
+          });
+    }
+    return found;
+  }
+
+  private static DuePage boundTo(GroupView view, MemoryQuery.BoundTo query) {
+    List<Due> due = new ArrayList<>();
+    for (String session : query.sessions()) {
+      view.scan(
+          MemoryKeys.bindingsOf(session),
+          MemoryKeys.bindingsAfter(session),
+          (row, empty) -> due.size() < query.limit() && due.add(MemoryKeys.dueOfBinding(row)));
+    }
+    return new DuePage(due);
+  }
+
+  private static MemoryQuery.KeysPage changedKeys(GroupView view, MemoryQuery.ChangedKeys query) {
+    List<MemoryQuery.ChangedKey> keys = new ArrayList<>();
+    long[] bytes = {0};
+    view.scan(
+        MemoryKeys.change(query.since() + 1),
+        MemoryKeys.changesEnd(),
+        (row, value) -> {
+          MemoryChange.Row change = MemoryChange.Row.decode(value);
+          keys.add(
+              new MemoryQuery.ChangedKey(
+                  MemoryKeys.revisionOfChange(row), change.namespace(), change.key()));
+          bytes[0] += row.length + value.length();
+          return bytes[0] < query.maxBytes();
+        });
+    return new MemoryQuery.KeysPage(keys, bytes[0] >= query.maxBytes());
   }
 }

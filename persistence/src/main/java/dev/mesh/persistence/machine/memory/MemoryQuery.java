@@ -89,23 +89,61 @@ public sealed interface MemoryQuery {
     }
   }
 
+  /**
+   * Lists the ids of the sessions that entries are bound to. The answer is a list of texts.
+   *
+   * @param after the list begins after this session; empty to begin with the first
+   */
+  record Sessions(String after, int limit) implements MemoryQuery {
+    static final int KIND = 6;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(after).i32(limit);
+    }
+  }
+
+  /** Lists the entries that are bound to these sessions. The answer is a {@link DuePage}. */
+  record BoundTo(List<String> sessions, int limit) implements MemoryQuery {
+    static final int KIND = 7;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).texts(sessions).i32(limit);
+    }
+  }
+
+  /**
+   * Lists the keys of all namespaces that have changed after a revision. The answer is a {@link
+   * KeysPage}.
+   */
+  record ChangedKeys(long since, int maxBytes) implements MemoryQuery {
+    static final int KIND = 8;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).i64(since).i32(maxBytes);
+    }
+  }
+
   static MemoryQuery decode(Bytes query) {
     BinaryReader in = new BinaryReader(query);
     int format = in.u8();
-    int kind = in.u8();
-    if (format == FORMAT && kind == Get.KIND) {
-      return new Get(in.text(), in.text());
-    } else if (format == FORMAT && kind == Entries.KIND) {
-      return new Entries(in.text(), in.text(), in.text(), in.i32(), in.i32());
-    } else if (format == FORMAT && kind == Changes.KIND) {
-      return new Changes(in.text(), in.text(), in.i64(), in.i32());
-    } else if (format == FORMAT && kind == Expired.KIND) {
-      return new Expired(in.i64(), in.i32());
-    } else if (format == FORMAT && kind == Totals.KIND) {
-      return new Totals();
+    if (format != FORMAT) {
+      throw new MalformedException("a memory query has the unknown format " + format);
     }
-    throw new MalformedException(
-        "a memory query has the unknown format %d and kind %d".formatted(format, kind));
+    int kind = in.u8();
+    return switch (kind) {
+      case Get.KIND -> new Get(in.text(), in.text());
+      case Entries.KIND -> new Entries(in.text(), in.text(), in.text(), in.i32(), in.i32());
+      case Changes.KIND -> new Changes(in.text(), in.text(), in.i64(), in.i32());
+      case Expired.KIND -> new Expired(in.i64(), in.i32());
+      case Totals.KIND -> new Totals();
+      case Sessions.KIND -> new Sessions(in.text(), in.i32());
+      case BoundTo.KIND -> new BoundTo(in.texts(), in.i32());
+      case ChangedKeys.KIND -> new ChangedKeys(in.i64(), in.i32());
+      default -> throw new MalformedException("a memory query has the unknown kind " + kind);
+    };
   }
 
   /** The value of a key, or nothing if the key does not exist. */
@@ -194,7 +232,30 @@ public sealed interface MemoryQuery {
     }
   }
 
-  /** Entries that have expired. */
+  /** A key, and the revision that has changed it. */
+  record ChangedKey(long revision, String namespace, String key) {}
+
+  /**
+   * Changed keys, with consecutive revisions. If changes were dropped, the page begins later than
+   * asked.
+   *
+   * @param more whether other changes follow
+   */
+  record KeysPage(List<ChangedKey> keys, boolean more) {
+    public Bytes encode() {
+      return new BinaryWriter(64 * (1 + keys.size()))
+          .list(keys, (it, to) -> to.i64(it.revision).text(it.namespace).text(it.key))
+          .flag(more)
+          .done();
+    }
+
+    public static KeysPage decode(Bytes page) {
+      BinaryReader in = new BinaryReader(page);
+      return new KeysPage(in.list(it -> new ChangedKey(it.i64(), it.text(), it.text())), in.flag());
+    }
+  }
+
+  /** Entries whose lifetime is over. */
   record DuePage(List<Due> due) {
     Bytes encode() {
       BinaryWriter out = new BinaryWriter(64 * (1 + due.size()));

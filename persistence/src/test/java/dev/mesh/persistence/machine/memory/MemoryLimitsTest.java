@@ -169,10 +169,7 @@ class MemoryLimitsTest {
     String value = "v".repeat(random.nextInt(60));
     return switch (random.nextInt(6)) {
       case 0 -> delete(key, expected);
-      case 1 ->
-          new MemoryCommand.Expire(
-                  60, List.of(new MemoryCommand.Due(SPACE, key, random.nextInt(400))))
-              .encode();
+      case 1 -> new MemoryCommand.Expire(60, List.of(new MemoryCommand.Due(SPACE, key))).encode();
       case 2 -> put(key, expected, 1 + random.nextInt(50), value, limits);
       default -> put(key, expected, NEVER, value, limits);
     };

@@ -101,7 +101,7 @@ class MemoryMachineTest {
     probe.apply(put("soon", ANY, 100, "a"), put("late", ANY, 200, "b"), put("ever", ANY, "c"));
     assertEquals(List.of(), probe.due(99));
     List<MemoryCommand.Due> due = probe.due(100);
-    assertEquals(List.of(new MemoryCommand.Due(SPACE, "soon", 1)), due);
+    assertEquals(List.of(new MemoryCommand.Due(SPACE, "soon")), due);
     assertEquals(Optional.of("a"), probe.get("soon"));
     assertEquals(0, expire(99, due));
     assertEquals(1, expire(100, due));
@@ -133,7 +133,7 @@ class MemoryMachineTest {
     }
     probe.apply(
         new MemoryCommand.Put(
-                "spac", "ea", ANY, MemoryCommand.NEVER, Bytes.EMPTY, MemoryProbe.NO_LIMITS)
+                "spac", "ea", ANY, Bytes.EMPTY, Lifetime.FOR_EVER, MemoryProbe.NO_LIMITS)
             .encode());
     assertEquals(
         List.of("a", "a/b", "a/z", "a/ü", "a\uffff", "a\ud83d\ude00", "b"), probe.keys(""));
@@ -241,9 +241,7 @@ class MemoryMachineTest {
       case 0 -> delete(key, expected);
       case 1 -> put(key, expected, 1 + random.nextInt(50), "v" + random.nextInt());
       case 2 ->
-          new MemoryCommand.Expire(
-                  random.nextInt(60),
-                  List.of(new MemoryCommand.Due(SPACE, key, random.nextInt(400))))
+          new MemoryCommand.Expire(random.nextInt(60), List.of(new MemoryCommand.Due(SPACE, key)))
               .encode();
       default -> put(key, expected, "v" + random.nextInt());
     };

@@ -36,7 +36,9 @@ final class MemoryProbe {
   }
 
   static Bytes put(String key, long expected, long expires, String value, MemoryLimits limits) {
-    return new MemoryCommand.Put(SPACE, key, expected, expires, Bytes.utf8(value), limits).encode();
+    return new MemoryCommand.Put(
+            SPACE, key, expected, Bytes.utf8(value), Lifetime.until(expires), limits)
+        .encode();
   }
 
   static Bytes delete(String key, long expected) {

@@ -21,7 +21,7 @@ import java.util.Set;
  * Watches the tasks that workers hold. A worker reports each task that it has held for a while. An
  * award that its worker does not report is sent again a few times, and then goes to another worker.
  * The tasks of a lost or stopped worker are awarded to others at once. A program outside the mesh
- * loses a task when it has not renewed its lease.
+ * loses its tasks when its session has ended.
  */
 final class Awards {
   /** Time after which an award is sent again if its worker has never reported the task. */
@@ -53,9 +53,6 @@ final class Awards {
   private final TaskQueue queue;
   private final long lostAfterMillis;
 
-  /** When this leader began. It does not know the leases that were renewed before. */
-  private final long startedAt;
-
   private final Map<String, LastReport> lastReports = new HashMap<>();
   private final Map<PeerId, Long> awaySince = new HashMap<>();
 
@@ -64,7 +61,6 @@ final class Awards {
     this.state = state;
     this.queue = queue;
     this.lostAfterMillis = lostAfterMillis;
-    this.startedAt = desk.now();
   }
 
   TaskView view(TaskRecord task) {
@@ -115,14 +111,19 @@ final class Awards {
     }
   }
 
-  /** Sends unreported awards again, and takes the tasks of lost peers back. */
-  void check(WorkerLiveness present, long now) {
+  /**
+   * Sends unreported awards again, and takes the tasks of lost peers back.
+   *
+   * @return the sessions under which programs outside the mesh hold tasks
+   */
+  Set<String> check(WorkerLiveness present, long now) {
+    Set<String> sessions = new HashSet<>();
     Set<PeerId> holders = new HashSet<>();
     for (TaskRecord task : state.openTasks()) {
       if (task.isHeld()) {
         WorkerId holder = task.award().orElseThrow().worker();
         if (holder.isOutside()) {
-          checkLease(task, holder, now);
+          sessions.add(holder.session().orElseThrow());
           continue;
         }
         holders.add(holder.peer());
@@ -138,23 +139,27 @@ final class Awards {
       }
     }
     awaySince.keySet().retainAll(holders);
+    return sessions;
   }
 
-  private void checkLease(TaskRecord task, WorkerId holder, long now) {
-    Award award = task.award().orElseThrow();
-    long renewedAt = lastReport(task).map(LastReport::at).orElse(Math.max(award.at(), startedAt));
-    if (now - renewedAt > holder.leaseMillis()) {
-      String why = "worker %s did not renew its lease of %d ms";
-      lose(task, true, why.formatted(holder.peer(), holder.leaseMillis()));
+  /** Takes back the tasks that programs held under sessions that have ended. */
+  void loseSessions(Set<String> ended) {
+    for (TaskRecord task : state.openTasks()) {
+      if (task.isHeld()) {
+        WorkerId holder = task.award().orElseThrow().worker();
+        if (holder.session().filter(ended::contains).isPresent()) {
+          lose(task, true, "the lease of worker %s has ended".formatted(holder.peer()));
+        }
+      }
     }
   }
 
   /**
-   * Extends the lease of a program outside the mesh.
+   * Records the progress of a program outside the mesh.
    *
    * @param progress the latest progress note; empty to keep the one before
    */
-  void renew(TaskRecord task, Optional<String> progress, long now) {
+  void onProgress(TaskRecord task, Optional<String> progress, long now) {
     Award award = task.award().orElseThrow();
     Optional<String> note = progress.or(() -> lastReport(task).flatMap(LastReport::progress));
     lastReports.put(task.id(), new LastReport(award.token(), award.at(), note, now, 0));

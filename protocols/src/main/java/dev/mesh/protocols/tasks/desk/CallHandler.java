@@ -28,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Handles the calls of applications on the ledger, at its leader. */
@@ -84,6 +85,10 @@ final class CallHandler {
     claims.assign();
   }
 
+  Set<String> takeUnusedSessions(Set<String> inUse) {
+    return claims.takeUnusedSessions(inUse);
+  }
+
   /** Returns whether {@link #tick} has nothing to do while no task is open. */
   boolean isIdle() {
     return claims.isEmpty();
@@ -116,8 +121,10 @@ final class CallHandler {
       signal(caller, it);
     } else if (call instanceof Call.Claim it) {
       claims.add(caller, it, timeAfter(it.waitMillis()));
-    } else if (call instanceof Call.Renew it) {
-      renew(caller, it);
+    } else if (call instanceof Call.Assign it) {
+      assign(caller, it);
+    } else if (call instanceof Call.Progress it) {
+      progress(caller, it);
     } else if (call instanceof Call.Finish it) {
       finish(caller, it);
     } else if (call instanceof Call.ListTasks it) {
@@ -344,11 +351,24 @@ final class CallHandler {
         });
   }
 
+  /** Answers with the task, whose award shows whether the peer has got it. */
+  private void assign(PeerId caller, Call.Assign call) {
+    queue
+        .assignTo(call.id(), call.peer(), () -> find(caller, call, call.id()))
+        .ifPresent(
+            why ->
+                refuse(
+                    caller,
+                    call,
+                    Reason.CONFLICT,
+                    "task '%s' cannot go to peer %s: %s".formatted(call.id(), call.peer(), why)));
+  }
+
   /** Answers with the task. Its token shows the program whether it still holds the task. */
-  private void renew(PeerId caller, Call.Renew call) {
+  private void progress(PeerId caller, Call.Progress call) {
     Optional<TaskRecord> task = state.openTask(call.id());
     task.filter(it -> it.isHeld() && it.accepts(call.token()))
-        .ifPresent(it -> awards.renew(it, call.progress(), desk.now()));
+        .ifPresent(it -> awards.onProgress(it, call.progress(), desk.now()));
     find(caller, call, call.id());
   }
 

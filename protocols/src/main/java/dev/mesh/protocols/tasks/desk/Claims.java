@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
 
 /**
  * The claims of programs outside the mesh, which run tasks that no peer has taken. A claimed task
- * is awarded like any other. {@link Awards} takes it back when its lease has ended.
+ * is awarded like any other. {@link Awards} takes it back when the program's session has ended.
  */
 final class Claims {
   /** Tasks are added to an answer while it is smaller than this. */
@@ -38,6 +38,9 @@ final class Claims {
 
   /** The programs whose awards are not committed yet. */
   private final Set<WorkerId> awarding = new HashSet<>();
+
+  /** The sessions that were opened for a single claim, and have got tasks from this leader. */
+  private final Set<String> ownSessions = new HashSet<>();
 
   /** The claims without an answer, oldest first. */
   private final List<Waiting> waiting = new ArrayList<>();
@@ -108,6 +111,9 @@ final class Claims {
     awarded.map(AwardedTask::of).ifPresent(batch.awards::add);
     if (batch.uncommitted == 0) {
       awarding.remove(it.claim().worker());
+      if (it.claim().ownsSession()) {
+        it.claim().worker().session().ifPresent(ownSessions::add);
+      }
       answers.accept(it.caller(), new Answer.Claimed(it.claim().number(), batch.awards));
     }
   }
@@ -123,8 +129,16 @@ final class Claims {
     }
   }
 
-  /** Returns whether a program waits for tasks. */
+  /** Returns the sessions of single claims that hold no task any more, and forgets them. */
+  Set<String> takeUnusedSessions(Set<String> inUse) {
+    Set<String> unused = new HashSet<>(ownSessions);
+    unused.removeAll(inUse);
+    ownSessions.removeAll(unused);
+    return unused;
+  }
+
+  /** Returns whether no program waits for tasks, and no session remains to be closed. */
   boolean isEmpty() {
-    return waiting.isEmpty();
+    return waiting.isEmpty() && ownSessions.isEmpty();
   }
 }

@@ -22,6 +22,7 @@ import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
@@ -88,6 +89,14 @@ public final class Desk {
      */
     record AddEnded(PeerId caller, Call.ListTasks call, List<TaskView> open) implements Lookup {}
   }
+
+  /**
+   * The sessions of programs outside the mesh.
+   *
+   * @param inUse these hold tasks; the host passes the ended ones to {@link #sessionsEnded}
+   * @param unused these were opened for tasks that have ended since; the host closes them
+   */
+  public record Sessions(Set<String> inUse, Set<String> unused) {}
 
   /** The number of successful and failed runs at a worker. */
   public record RunCounts(int successes, int failures) {
@@ -160,8 +169,9 @@ public final class Desk {
    * Runs all timers that are due. Call it about ten times a second while the desk is not idle.
    *
    * @param present the live, failed and stopped workers
+   * @return the sessions that the host has to check, about once a second
    */
-  public void tick(WorkerLiveness present, long time) {
+  public Optional<Sessions> tick(WorkerLiveness present, long time) {
     advanceTime(time);
     queue.tick(now);
     deadlines.fire(now, id -> state.openTask(id).filter(this::isExpired).ifPresent(this::expire));
@@ -174,8 +184,15 @@ public final class Desk {
       if (workers.updatePresent(present)) {
         updateWaiting();
       }
-      awards.check(present, now);
+      Set<String> inUse = awards.check(present, now);
+      return Optional.of(new Sessions(inUse, calls.takeUnusedSessions(inUse)));
     }
+    return Optional.empty();
+  }
+
+  /** Takes back the tasks that programs outside the mesh held under these sessions. */
+  public void sessionsEnded(Set<String> ended) {
+    awards.loseSessions(ended);
   }
 
   /** Updates the time, which never goes back even if the clock does. */
@@ -299,6 +316,10 @@ public final class Desk {
 
   Optional<WorkerAccount> worker(WorkerId id) {
     return workers.find(id);
+  }
+
+  Optional<WorkerAccount> presentWorker(PeerId peer) {
+    return workers.present().stream().filter(worker -> worker.peer().equals(peer)).findFirst();
   }
 
   /** Updates the hash ring that places tasks. */

@@ -1,7 +1,9 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.LedgerState;
@@ -35,6 +37,9 @@ final class TaskQueue {
 
   /** The tasks whose award is not committed yet. They must not get a second one. */
   private final Set<String> awarding = new HashSet<>();
+
+  /** The tasks that {@link #assignTo} has placed. Idle peers must not take them over. */
+  private final Set<String> pinned = new HashSet<>();
 
   /** The tasks that have left their lines since the last {@link #addRemoved}. */
   private final List<String> removed = new ArrayList<>();
@@ -122,6 +127,7 @@ final class TaskQueue {
 
   /** Lets the tasks that have waited for this one continue, and returns its permit. */
   void ended(TaskRecord task) {
+    pinned.remove(task.id());
     limited.ended(task.id());
     blocked.ended(task).forEach(this::addIfWaiting);
   }
@@ -140,13 +146,44 @@ final class TaskQueue {
 
   /** Returns whether a worker other than {@code holder} could start a task at once. */
   boolean canStartElsewhere(String id, WorkerAccount holder) {
-    return waiting.canStartElsewhere(id, requirement(id), holder);
+    return !pinned.contains(id) && waiting.canStartElsewhere(id, requirement(id), holder);
   }
 
   /** Awards tasks to workers that have room. */
   void assign() {
-    waiting.assign(this::staysInLine, this::award);
+    waiting.assign(this::staysInLine, (id, winner) -> award(id, winner, () -> {}));
     addRemoved();
+  }
+
+  /**
+   * Awards a waiting task to a certain peer. This overrules the task's placement, capabilities and
+   * start time, and a pause of its kind. It does not overrule a limit, or a wait for another task
+   * or a signal.
+   *
+   * @param then runs when the award is committed, or at once if the task does not wait
+   * @return why the task cannot go to the peer; {@code then} does not run in that case
+   */
+  Optional<String> assignTo(String id, PeerId peer, Runnable then) {
+    if (waitingTask(id).isEmpty()) {
+      then.run();
+      return Optional.empty();
+    }
+    TaskRecord task = waitingTask(id).orElseThrow();
+    TaskSpec spec = task.content().readSpec();
+    String kind = Requirement.fromBytes(spec.requirement()).kind();
+    Optional<WorkerAccount> worker =
+        desk.presentWorker(peer).filter(it -> it.kinds().contains(kind));
+    if (worker.isEmpty()) {
+      return Optional.of("the peer is away, or has no handler for kind '%s'".formatted(kind));
+    }
+    limited.add(task, spec);
+    if (openWait(task).isPresent()
+        || !blocked.mayStart(task, spec.after())
+        || !award(id, worker.get(), then)) {
+      return Optional.of(why(task));
+    }
+    pinned.add(id);
+    return Optional.empty();
   }
 
   /** Returns whether a task may go to a worker now. */
@@ -175,17 +212,21 @@ final class TaskQueue {
     ids.forEach(this::addIfWaiting);
   }
 
-  private void award(String id, WorkerAccount winner) {
-    if (limited.acquire(id, desk.now())) {
-      winner.pledge();
-      award(
-          id,
-          winner.id(),
-          task -> {
-            winner.release();
-            task.ifPresent(winner::award);
-          });
+  /** Awards a task to a peer's worker. Returns false if the task must wait for a permit. */
+  private boolean award(String id, WorkerAccount winner, Runnable then) {
+    if (!limited.acquire(id, desk.now())) {
+      return false;
     }
+    winner.pledge();
+    award(
+        id,
+        winner.id(),
+        task -> {
+          winner.release();
+          task.ifPresent(winner::award);
+          then.run();
+        });
+    return true;
   }
 
   /**

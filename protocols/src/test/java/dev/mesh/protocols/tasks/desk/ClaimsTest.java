@@ -27,13 +27,14 @@ import org.junit.jupiter.api.Test;
 
 /** Programs outside the mesh that claim tasks. */
 class ClaimsTest {
-  private static final long LEASE = 5_000;
+  private static final String SESSION = "session";
   private final DeskFixture desk = new DeskFixture();
 
   private Claim claim(Optional<String> task, int max, long wait) {
     long number = desk.nextCall();
-    WorkerId worker = new WorkerId(new PeerId("script"), number, LEASE);
-    return new Claim(number, worker, new Wanted(Set.of("work"), Set.of(), task, max), wait, false);
+    WorkerId worker = new WorkerId(new PeerId("script"), number, Optional.of(SESSION));
+    return new Claim(
+        number, worker, new Wanted(Set.of("work"), Set.of(), task, max), wait, true, false);
   }
 
   private List<String> ids() {
@@ -110,16 +111,18 @@ class ClaimsTest {
   }
 
   @Test
-  void aTaskIsAwardedAgainWhenItsLeaseEnds() {
+  void aTaskIsAwardedAgainWhenItsSessionEnds() {
     desk.submit("t");
     desk.call(claim(Optional.empty(), 1, 0));
     AwardedTask first = claimed().get(0);
     desk.pass(4_000);
-    desk.call(new Call.Renew(desk.nextCall(), "t", first.token(), Optional.of("half way")));
+    desk.call(new Call.Progress(desk.nextCall(), "t", first.token(), Optional.of("half way")));
     assertEquals(Optional.of("half way"), found().progress());
     desk.pass(4_000);
     assertEquals(Phase.RUNNING, desk.view("t").phase());
-    desk.pass(2_000);
+    desk.endSession("another");
+    assertEquals(Phase.RUNNING, desk.view("t").phase());
+    desk.endSession(SESSION);
     desk.pass(100);
     assertEquals(Phase.QUEUED, desk.view("t").phase());
     desk.offer(A, 1);
@@ -130,13 +133,29 @@ class ClaimsTest {
   }
 
   @Test
-  void aNewLeaderDoesNotEndTheLeasesThatItCannotKnow() {
+  void aNewLeaderChecksTheSessionsOfEarlierClaims() {
     desk.submit("t");
     desk.call(claim(Optional.empty(), 1, 0));
-    desk.now += 20_000;
     desk.changeLeader();
-    desk.pass(4_000);
+    desk.pass(20_000);
     assertEquals(Phase.RUNNING, desk.view("t").phase());
+    assertEquals(Set.of(SESSION), desk.sessions.inUse());
+  }
+
+  @Test
+  void theSessionOfAClaimIsClosedAfterItsLastTask() {
+    desk.submit("t1");
+    desk.submit("t2");
+    desk.call(claim(Optional.empty(), 2, 0));
+    List<AwardedTask> tasks = claimed();
+
+    finish(tasks.get(0), Outcome.SUCCESS);
+    desk.pass(1_000);
+    assertEquals(new Desk.Sessions(Set.of(SESSION), Set.of()), desk.sessions);
+
+    finish(tasks.get(1), Outcome.SUCCESS);
+    desk.pass(1_000);
+    assertEquals(new Desk.Sessions(Set.of(), Set.of(SESSION)), desk.sessions);
   }
 
   @Test

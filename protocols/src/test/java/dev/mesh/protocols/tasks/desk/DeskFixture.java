@@ -52,6 +52,9 @@ final class DeskFixture {
   Map<PeerId, Orders> orders = Map.of();
   List<Desk.Lookup> lookups = List.of();
 
+  /** The latest sessions that the desk has given to its host for a check. */
+  Desk.Sessions sessions = new Desk.Sessions(Set.of(), Set.of());
+
   DeskFixture() {
     changeLeader();
   }
@@ -251,11 +254,17 @@ final class DeskFixture {
     return awards.get(0);
   }
 
+  void endSession(String session) {
+    desk.sessionsEnded(Set.of(session));
+    turn();
+  }
+
   // ---- time
 
   void pass(long millis) {
     now += millis;
-    desk.tick(new WorkerLiveness(live, Map.of(), stopped), now);
+    desk.tick(new WorkerLiveness(live, Map.of(), stopped), now)
+        .ifPresent(latest -> sessions = latest);
     desk.forgetOld(now);
     turn();
   }

@@ -1,0 +1,13 @@
+package dev.mesh.testkit;
+
+import dev.mesh.Mesh;
+
+/** The application under test. Implementations need a constructor without parameters. */
+@FunctionalInterface
+public interface MeshApplication {
+  /**
+   * Starts the application at a peer that is ready. Called again whenever the peer gets a new actor
+   * system, as after a restart or a partition. It may block.
+   */
+  void start(Mesh mesh) throws Exception;
+}

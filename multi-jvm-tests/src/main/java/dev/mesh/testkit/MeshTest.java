@@ -1,0 +1,44 @@
+package dev.mesh.testkit;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Runs a JUnit 5 test with a new, healthy mesh, which a parameter of the type {@link MeshCluster}
+ * receives. On a method, this annotation replaces {@code @Test}. On a class, it gives each test its
+ * own mesh.
+ *
+ * <p>If the test fails, the logs of its processes stay in {@code target/jvm-logs/CLASS.METHOD}.
+ */
+@Target({ElementType.METHOD, ElementType.TYPE})
+@Retention(RetentionPolicy.RUNTIME)
+@Test
+@ExtendWith(MeshExtension.class)
+public @interface MeshTest {
+  /** The ways to run peers. */
+  enum Mode {
+    /** Each peer is a process, which can be killed and frozen by signals. */
+    PROCESSES,
+
+    /**
+     * Each peer is an actor system in the test's JVM. It starts faster and offers {@link
+     * MeshCluster#mesh}, but cannot be frozen.
+     */
+    ONE_JVM
+  }
+
+  /** The number of peers, 1 to 9. */
+  int peers() default 3;
+
+  Mode mode() default Mode.PROCESSES;
+
+  /** The code that runs at every peer. */
+  Class<? extends MeshApplication>[] application() default {};
+
+  /** Further settings of every peer, in HOCON. */
+  String settings() default "";
+}

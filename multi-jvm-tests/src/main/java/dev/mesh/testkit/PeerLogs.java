@@ -1,0 +1,30 @@
+package dev.mesh.testkit;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The log files of the JVMs that tests start: one folder for each test, below the build's output.
+ */
+public final class PeerLogs {
+  private static final Path ROOT = Path.of("target", "jvm-logs");
+
+  private PeerLogs() {}
+
+  /** Returns the path of a JVM's log file, and deletes an old file there. */
+  public static Path of(String test, String jvm) {
+    Path log = folderOf(test).resolve(jvm + ".log");
+    try {
+      Files.deleteIfExists(log);
+      return log;
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot delete " + log, e);
+    }
+  }
+
+  static Path folderOf(String test) {
+    return ROOT.resolve(test);
+  }
+}

@@ -1,0 +1,6 @@
+/**
+ * Tests applications against a real mesh, with real faults. Begin with {@link
+ * dev.mesh.testkit.MeshTest}, which starts the peers, and {@link dev.mesh.testkit.MeshCluster},
+ * which disturbs them.
+ */
+package dev.mesh.testkit;

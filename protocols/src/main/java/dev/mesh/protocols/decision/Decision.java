@@ -1,0 +1,147 @@
+package dev.mesh.protocols.decision;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Spelling;
+import dev.mesh.protocols.decision.DecisionAnswer.Reason;
+import dev.mesh.protocols.decision.DecisionAnswer.Refused;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A motion with its votes. The outcome is reached as soon as it is certain, and never changes.
+ * Later votes are still recorded until the deadline. Immutable.
+ *
+ * @param votes whether each voter that has voted approves
+ * @param decidedAtMillis when the outcome was reached; 0 while the decision is open
+ * @param delivery what the mesh has done with an approved decision, as a text for people
+ */
+public record Decision(
+    Motion motion,
+    Map<String, Boolean> votes,
+    Status status,
+    long decidedAtMillis,
+    Optional<String> delivery) {
+  /** The state of a decision. The order is part of the binary form. */
+  public enum Status {
+    OPEN,
+    APPROVED,
+    /** So many voters have refused that the others cannot meet the threshold. */
+    REJECTED,
+    /** The deadline came before the outcome was certain. */
+    EXPIRED
+  }
+
+  public Decision {
+    votes = Collections.unmodifiableMap(new TreeMap<>(votes));
+  }
+
+  static Decision open(Motion motion) {
+    return new Decision(motion, Map.of(), Status.OPEN, 0, Optional.empty());
+  }
+
+  public String id() {
+    return motion.id();
+  }
+
+  public boolean isOpen() {
+    return status == Status.OPEN;
+  }
+
+  /** Returns whether the decision is approved, and has not been passed to its handler yet. */
+  public boolean needsDelivery() {
+    return status == Status.APPROVED && motion.type().isPresent() && delivery.isEmpty();
+  }
+
+  /**
+   * Returns why a vote does not count; empty if it counts, or if it repeats the voter's first vote.
+   */
+  Optional<Refused> refusal(String voter, boolean approves, long nowMillis) {
+    if (!motion.voters().contains(voter)) {
+      return refuse(
+          Reason.NOT_A_VOTER,
+          "'%s' may not vote on decision '%s'; %s"
+              .formatted(voter, id(), Spelling.remedy(voter, motion.voters())));
+    } else if (votes.getOrDefault(voter, approves) != approves) {
+      return refuse(
+          Reason.CONFLICT,
+          "'%s' has voted %s decision '%s' already, and a vote cannot be changed"
+              .formatted(voter, approves ? "against" : "for", id()));
+    } else if (!votes.containsKey(voter)
+        && (status == Status.EXPIRED || nowMillis >= motion.deadlineMillis())) {
+      return refuse(
+          Reason.CONFLICT,
+          "the deadline of decision '%s', %s, has passed"
+              .formatted(id(), Instant.ofEpochMilli(motion.deadlineMillis())));
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Refused> refuse(Reason reason, String message) {
+    return Optional.of(new Refused(reason, message));
+  }
+
+  /** Counts more votes. The first vote of each voter stays. */
+  Decision withVotes(Map<String, Boolean> more, long nowMillis) {
+    Map<String, Boolean> all = new TreeMap<>(more);
+    all.putAll(votes);
+    Decision counted = new Decision(motion, all, status, decidedAtMillis, delivery);
+    long approvals = all.values().stream().filter(approves -> approves).count();
+    int missing = motion.voters().size() - all.size();
+    if (motion.isCarriedBy(approvals)) {
+      return counted.decided(Status.APPROVED, nowMillis);
+    }
+    return motion.isCarriedBy(approvals + missing)
+        ? counted
+        : counted.decided(Status.REJECTED, nowMillis);
+  }
+
+  /** Returns the decision with an outcome, unless it has one. */
+  Decision decided(Status outcome, long nowMillis) {
+    return isOpen()
+        ? new Decision(
+            motion, votes, outcome, Math.max(nowMillis, motion.proposedAtMillis()), delivery)
+        : this;
+  }
+
+  Decision delivered(String note) {
+    return needsDelivery()
+        ? new Decision(motion, votes, status, decidedAtMillis, Optional.of(note))
+        : this;
+  }
+
+  public void writeTo(BinaryWriter out) {
+    motion.writeTo(out);
+    writeVotes(motion, votes, out);
+    out.constant(status).i64(decidedAtMillis).optionalText(delivery);
+  }
+
+  public static Decision readFrom(BinaryReader in) {
+    Motion motion = Motion.readFrom(in);
+    return new Decision(
+        motion, readVotes(motion, in), in.constant(Status.values()), in.i64(), in.optionalText());
+  }
+
+  /** Writes two bytes for each voter, so that a decision does not grow with its votes. */
+  static void writeVotes(Motion motion, Map<String, Boolean> votes, BinaryWriter out) {
+    motion
+        .voters()
+        .forEach(
+            voter -> out.flag(votes.containsKey(voter)).flag(votes.getOrDefault(voter, false)));
+  }
+
+  static Map<String, Boolean> readVotes(Motion motion, BinaryReader in) {
+    Map<String, Boolean> votes = new TreeMap<>();
+    for (String voter : motion.voters()) {
+      boolean hasVoted = in.flag();
+      boolean approves = in.flag();
+      if (hasVoted) {
+        votes.put(voter, approves);
+      }
+    }
+    return votes;
+  }
+}

@@ -1,0 +1,172 @@
+package dev.mesh.protocols.decision;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.decision.DecisionAnswer.Found;
+import dev.mesh.protocols.decision.DecisionAnswer.Reason;
+import dev.mesh.protocols.decision.DecisionAnswer.Refused;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The decisions that a group of peers replicates. The table needs only that all replicas apply the
+ * same commands in the same order, so any consensus protocol can carry it. A finished decision
+ * stays until a new one needs its room. Not thread-safe.
+ */
+public final class DecisionTable {
+  static final int MAX_DECISIONS = 10_000;
+  static final int MAX_MOTION_BYTES = 64 * 1024;
+  static final long MAX_BYTES = 16 << 20;
+
+  private final KeptDecisions decisions = new KeptDecisions();
+
+  /** The ids of the decisions that are open or need delivery. */
+  private final Set<String> unfinished = new TreeSet<>();
+
+  /** The size of all motions. */
+  private long bytes;
+
+  public DecisionAnswer apply(DecisionCommand command) {
+    Optional<Decision> known = decisions.get(command.id());
+    if (command instanceof DecisionCommand.Propose it) {
+      return known.isEmpty() ? propose(it.motion()) : repeat(known.get(), it.motion());
+    } else if (known.isEmpty()) {
+      return DecisionAnswer.notFound(command.id());
+    } else if (command instanceof DecisionCommand.Vote it) {
+      return vote(known.get(), it);
+    } else if (command instanceof DecisionCommand.Expire it
+        && isOverdue(known.get(), it.nowMillis())) {
+      return store(known.get().decided(Decision.Status.EXPIRED, it.nowMillis()));
+    } else if (command instanceof DecisionCommand.Delivered it) {
+      return store(known.get().delivered(it.note()));
+    }
+    return new Found(known.get());
+  }
+
+  private DecisionAnswer propose(Motion motion) {
+    int size = motion.bytes();
+    Optional<Refused> tooLarge = sizeRefusal(motion);
+    if (tooLarge.isPresent()) {
+      return tooLarge.get();
+    }
+    while (decisions.all().size() >= MAX_DECISIONS || bytes + size > MAX_BYTES) {
+      if (!dropOldestFinished()) {
+        return new Refused(
+            Reason.TOO_MUCH,
+            "%d decisions are open; propose again when some have ended"
+                .formatted(unfinished.size()));
+      }
+    }
+    bytes += size;
+    return store(Decision.open(motion));
+  }
+
+  /** Refuses a motion that is too large for any table. */
+  public static Optional<Refused> sizeRefusal(Motion motion) {
+    return motion.bytes() <= MAX_MOTION_BYTES
+        ? Optional.empty()
+        : Optional.of(
+            new Refused(
+                Reason.TOO_LARGE,
+                "the proposal has %d bytes, more than %d; store its body elsewhere and propose the name"
+                    .formatted(motion.bytes(), MAX_MOTION_BYTES)));
+  }
+
+  private boolean dropOldestFinished() {
+    Optional<Decision> oldest =
+        decisions.all().stream().filter(it -> !unfinished.contains(it.id())).findFirst();
+    oldest.ifPresent(
+        it -> {
+          decisions.remove(it.id());
+          bytes -= it.motion().bytes();
+        });
+    return oldest.isPresent();
+  }
+
+  private static DecisionAnswer repeat(Decision known, Motion motion) {
+    return known.motion().isRepeatedBy(motion)
+        ? new Found(known)
+        : new Refused(
+            Reason.CONFLICT,
+            "another decision has the id '%s'; choose another id".formatted(motion.id()));
+  }
+
+  private DecisionAnswer vote(Decision decision, DecisionCommand.Vote vote) {
+    Optional<Refused> refusal = decision.refusal(vote.voter(), vote.approves(), vote.atMillis());
+    return refusal.isPresent()
+        ? refusal.get()
+        : store(decision.withVotes(Map.of(vote.voter(), vote.approves()), vote.atMillis()));
+  }
+
+  private DecisionAnswer store(Decision decision) {
+    decisions.put(decision);
+    track(decision);
+    return new Found(decision);
+  }
+
+  private void track(Decision decision) {
+    if (decision.isOpen() || decision.needsDelivery()) {
+      unfinished.add(decision.id());
+    } else {
+      unfinished.remove(decision.id());
+    }
+  }
+
+  // ---- the work of the leader
+
+  /** Returns the commands that end the open decisions whose deadline has passed. */
+  public List<DecisionCommand> overdue(long nowMillis) {
+    return unfinished()
+        .filter(it -> isOverdue(it, nowMillis))
+        .<DecisionCommand>map(it -> new DecisionCommand.Expire(it.id(), nowMillis))
+        .toList();
+  }
+
+  private static boolean isOverdue(Decision decision, long nowMillis) {
+    return decision.isOpen() && nowMillis >= decision.motion().deadlineMillis();
+  }
+
+  public List<Decision> undelivered() {
+    return unfinished().filter(Decision::needsDelivery).toList();
+  }
+
+  private Stream<Decision> unfinished() {
+    return unfinished.stream().map(id -> decisions.get(id).orElseThrow());
+  }
+
+  // ---- questions
+
+  public DecisionAnswer find(String id) {
+    return decisions.find(id);
+  }
+
+  public DecisionChanges changesAfter(long revision) {
+    return decisions.changesAfter(revision);
+  }
+
+  public List<Decision> all() {
+    return List.copyOf(decisions.all());
+  }
+
+  // ---- snapshots
+
+  public Bytes toBytes() {
+    BinaryWriter out = new BinaryWriter(1024).i64(bytes);
+    decisions.writeTo(out);
+    return out.done();
+  }
+
+  public static DecisionTable fromBytes(Bytes snapshot) {
+    BinaryReader in = new BinaryReader(snapshot);
+    DecisionTable table = new DecisionTable();
+    table.bytes = in.i64();
+    table.decisions.readFrom(in);
+    table.decisions.all().forEach(table::track);
+    return table;
+  }
+}

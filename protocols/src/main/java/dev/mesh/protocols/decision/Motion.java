@@ -1,0 +1,73 @@
+package dev.mesh.protocols.decision;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A proposal that a peer has checked and put to the vote.
+ *
+ * @param type selects the handler of an approved motion; empty if nobody acts on it
+ * @param body any text, usually JSON
+ * @param voters the names that may vote, each of them once
+ * @param threshold the share of the voters that must approve: above 0, at most 1
+ */
+public record Motion(
+    String id,
+    Optional<String> type,
+    String body,
+    List<String> voters,
+    double threshold,
+    long proposedAtMillis,
+    long deadlineMillis) {
+  private static final double HUNDRED = 100;
+
+  public Motion {
+    voters = List.copyOf(voters);
+  }
+
+  /**
+   * Returns whether these approvals meet the threshold. Their share is rounded to two decimals, so
+   * 2 of 3 meets 0.67. Only all voters together meet a threshold of 1.
+   */
+  boolean isCarriedBy(long approvals) {
+    return threshold == 1
+        ? approvals == voters.size()
+        : Math.round(HUNDRED * approvals / voters.size()) / HUNDRED >= threshold;
+  }
+
+  /**
+   * Returns whether another motion repeats this one. Ignores the proposal time and the deadline,
+   * which may differ in a retry.
+   */
+  boolean isRepeatedBy(Motion other) {
+    return type.equals(other.type)
+        && body.equals(other.body)
+        && voters.equals(other.voters)
+        && threshold == other.threshold;
+  }
+
+  void writeTo(BinaryWriter out) {
+    out.text(id).optionalText(type).text(body).texts(voters);
+    out.i64(Double.doubleToLongBits(threshold)).i64(proposedAtMillis).i64(deadlineMillis);
+  }
+
+  static Motion readFrom(BinaryReader in) {
+    return new Motion(
+        in.text(),
+        in.optionalText(),
+        in.text(),
+        in.texts(),
+        Double.longBitsToDouble(in.i64()),
+        in.i64(),
+        in.i64());
+  }
+
+  /** Returns the size of the binary form. */
+  int bytes() {
+    BinaryWriter out = new BinaryWriter(256);
+    writeTo(out);
+    return out.length();
+  }
+}

@@ -1,0 +1,52 @@
+package dev.mesh.cli.bench;
+
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code mesh bench locks}: measures how fast sessions acquire and release locks in a mesh of
+ * three.
+ */
+@Command(
+    name = "locks",
+    mixinStandardHelpOptions = true,
+    description =
+        "Measure how often sessions can acquire and release a lock, with three peers on this machine.")
+public final class BenchLocksCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec;
+  @Mixin private BenchOptions options;
+
+  @Option(
+      names = "--contended",
+      description =
+          "Let all sessions want the same lock, and measure the time from one holder to the next.")
+  private boolean contended;
+
+  @Override
+  public Integer call() {
+    options.check(spec);
+    options.payload = 1; // BenchServer answers an empty request with its fsync count
+    try (BenchMesh mesh = new BenchMesh("", "--locks", contended ? "CONTENDED" : "SEPARATE")) {
+      mesh.start();
+      SteadyRun.Outcome outcome =
+          new SteadyRun(mesh, () -> mesh.awaitPort(0), options.payload)
+              .measure(options.outstanding, options.duration());
+      if (contended) {
+        outcome.costs().put("handOverMicros", 1e6 / outcome.counted().perSecond());
+      }
+      outcome
+          .result(
+              "locks",
+              options,
+              "grant and release each on disk at a majority of " + BenchMesh.REPLICAS)
+          .print(Console.of(spec));
+      return outcome.counted().errors() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+    }
+  }
+}

@@ -1,0 +1,215 @@
+package dev.mesh.cli.coordination;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.DurationConverter;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.MeshClient;
+import dev.mesh.cli.client.OnSignal;
+import dev.mesh.cli.client.Pause;
+import dev.mesh.cli.client.Urls;
+import dev.mesh.persistence.Durations;
+import dev.mesh.persistence.Failures;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code mesh lock}: runs a command while it holds a lock. */
+@Command(
+    name = "lock",
+    mixinStandardHelpOptions = true,
+    customSynopsis = "mesh lock [--shared | --permits=N] [--wait=DURATION] NAME -- CMD ARG...",
+    description =
+        "Run a command while holding a lock, and return its exit code. The command gets the fencing"
+            + " token in MESH_TOKEN, and the session in MESH_SESSION. If the lock is lost, the command is stopped.")
+public final class LockCommand implements Callable<Integer> {
+  /** How long a command has to end by itself after a signal. */
+  private static final long STOP_MILLIS = 5_000;
+
+  /**
+   * A command that has lost its lock gets 1/20 of the session's time-out to end: half of the safety
+   * margin in {@code SessionLease}.
+   */
+  private static final int LOST_FRACTION = 20;
+
+  /**
+   * The longest time between two checks of the lease. A check also detects that the machine was
+   * suspended.
+   */
+  private static final long CHECK_MILLIS = 100;
+
+  /** How long one request keeps the session's place in the line. */
+  private static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
+
+  /**
+   * After this time without an answer, the client asks the next peer. The session keeps its place
+   * in the line.
+   */
+  private static final Duration ASK_AGAIN_AFTER = Duration.ofSeconds(4);
+
+  @Spec private CommandSpec spec;
+  @Mixin private ClientOptions mesh;
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock.")
+  private String name;
+
+  @Parameters(index = "1..*", arity = "1..*", paramLabel = "CMD", description = "The command.")
+  private List<String> command;
+
+  @Option(names = "--shared", description = "Share the lock with others that give this option.")
+  private boolean shared;
+
+  @Option(
+      names = "--permits",
+      paramLabel = "N",
+      description = "Let N commands hold the lock at a time; the same number for all.")
+  private Integer permits;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Fail if others hold the lock for longer. Default: wait until it is free.")
+  private Duration wait;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description =
+          "How long the lock outlives this process if it is killed or cut off: 2s to 10m. Default: the peer's mesh.locks.session-timeout (6s).")
+  private Duration timeout;
+
+  /** The running command; empty while this process waits for the lock. Guarded by this object. */
+  private Optional<Process> running = Optional.empty();
+
+  /** Whether a signal ends this process. Guarded by this object. */
+  private boolean isStopping;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (!spec.commandLine().getParseResult().originalArgs().contains("--")) {
+      throw new ParameterException(
+          spec.commandLine(), "put -- before the command: mesh lock NAME -- CMD");
+    }
+    if (shared && permits != null) {
+      throw new ParameterException(
+          spec.commandLine(), "--shared and --permits exclude each other; give one of them");
+    }
+    String owner = "mesh lock, process " + ProcessHandle.current().pid();
+    try (ClientSession session = ClientSession.open(mesh, owner, Optional.ofNullable(timeout))) {
+      OnSignal onSignal = new OnSignal(() -> onSignal(session));
+      try {
+        return awaitEnd(start(session, acquire(session)), session);
+      } finally {
+        onSignal.close();
+      }
+    }
+  }
+
+  private synchronized void onSignal(ClientSession session) {
+    isStopping = true;
+    running.ifPresent(process -> stop(process, STOP_MILLIS));
+    session.close();
+  }
+
+  /** Waits for the lock, and returns the fencing token. */
+  private String acquire(ClientSession session) {
+    MeshClient client = mesh.client(Duration.ZERO, ASK_AGAIN_AFTER);
+    long startNanos = System.nanoTime();
+    while (true) {
+      try {
+        return client
+            .post(
+                "/v1/locks/" + Urls.encode(name),
+                () -> request(session, nextWait(startNanos)),
+                Duration.ZERO)
+            .path("token")
+            .asText();
+      } catch (CliException e) {
+        if (e.exitCode() == ExitCode.WRONG_USAGE || nextWait(startNanos).isZero()) {
+          throw e;
+        }
+        checkAlive(session);
+        Pause.millis(CHECK_MILLIS);
+      }
+    }
+  }
+
+  /** Returns how long the next request may wait; zero if {@code --wait} is over. */
+  private Duration nextWait(long startNanos) {
+    Duration rest =
+        wait == null ? LONGEST_REQUEST : wait.minusNanos(System.nanoTime() - startNanos);
+    return rest.isNegative() ? Duration.ZERO : Durations.min(rest, LONGEST_REQUEST);
+  }
+
+  private ObjectNode request(ClientSession session, Duration time) {
+    ObjectNode request =
+        Console.MAPPER.createObjectNode().put("session", session.id()).put("wait", time.toString());
+    return permits == null
+        ? request.put("mode", shared ? "shared" : "exclusive")
+        : request.put("permits", permits);
+  }
+
+  private static void checkAlive(ClientSession session) {
+    if (!session.isAlive()) {
+      throw new CliException(
+          ExitCode.NO_QUORUM, "the session has ended, and the command has not run; try again");
+    }
+  }
+
+  private synchronized Process start(ClientSession session, String token) {
+    checkAlive(session);
+    if (isStopping) {
+      throw Pause.interrupted();
+    }
+    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    builder.environment().put("MESH_TOKEN", token);
+    builder.environment().put("MESH_SESSION", session.id());
+    try {
+      running = Optional.of(builder.start());
+      return running.get();
+    } catch (IOException e) {
+      throw CliException.wrongUsage("cannot run the command: " + Failures.describe(e));
+    }
+  }
+
+  /** Returns the exit code of the command. Stops the command if the lock is lost. */
+  private static int awaitEnd(Process process, ClientSession session) throws InterruptedException {
+    while (!process.waitFor(
+        Math.min(session.remainingMillis(), CHECK_MILLIS), TimeUnit.MILLISECONDS)) {
+      if (!session.isAlive()) {
+        stop(process, session.timeout().toMillis() / LOST_FRACTION);
+        throw new CliException(
+            ExitCode.NO_QUORUM, "the lock was lost, and the command was stopped");
+      }
+    }
+    return process.exitValue();
+  }
+
+  /** Asks the command to end, and kills it with all its child processes if it does not. */
+  private static void stop(Process process, long millis) {
+    List<ProcessHandle> all = new ArrayList<>(List.of(process.toHandle()));
+    process.descendants().forEach(all::add);
+    process.destroy();
+    try {
+      process.waitFor(millis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    all.forEach(ProcessHandle::destroyForcibly);
+  }
+}

@@ -1,0 +1,76 @@
+package dev.mesh.decision;
+
+import dev.mesh.protocols.decision.Decision;
+import dev.mesh.protocols.decision.Motion;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * Lets peers or named agents decide by vote. Each voter has one vote, which cannot be changed. The
+ * outcome is reached as soon as it is certain, and never changes. Stages fail with {@link
+ * DecisionException}. Thread-safe; nothing here blocks.
+ */
+public interface Decisions {
+  /**
+   * The built-in type whose approval awards a waiting task to a peer. Its body is {@code {"task":
+   * ID, "peer": ID}}.
+   */
+  String TASK_ASSIGNMENT = "task_assignment";
+
+  /** Checks a proposal and puts it to the vote. */
+  CompletionStage<Decision> propose(Proposal proposal);
+
+  /** Casts the vote of this peer. */
+  CompletionStage<Decision> vote(String id, boolean approve);
+
+  /** Casts the vote of a named voter. The same vote again has no effect. */
+  CompletionStage<Decision> vote(String id, String voter, boolean approve);
+
+  default CompletionStage<Decision> get(String id) {
+    return await(id, Duration.ZERO);
+  }
+
+  /** Returns a decision as soon as it has an outcome, or after {@code wait} if it is still open. */
+  CompletionStage<Decision> await(String id, Duration wait);
+
+  /** Returns the decisions that the mesh keeps, newest first. Needs a majority. */
+  CompletionStage<List<Decision>> list();
+
+  /**
+   * Returns all kept decisions, and then each decision that is new or has changed. A slow reader
+   * gets only the latest state of a decision. Voters learn of proposals in this way.
+   */
+  Source<Decision, NotUsed> watch();
+
+  /** Checks proposals before they are put to the vote. */
+  @FunctionalInterface
+  interface Validator {
+    /** Returns why a motion is refused; empty if it may be voted on. Must not block. */
+    Optional<String> objection(Motion motion);
+  }
+
+  /** Sets the validator for the proposals of a type that this peer receives. */
+  void validate(String type, Validator validator);
+
+  /** Acts on approved decisions. */
+  @FunctionalInterface
+  interface Handler {
+    /** Carries a motion out, and confirms that by returning. It may block. */
+    void handle(Motion motion) throws Exception;
+  }
+
+  /**
+   * Sets this peer's handler for a type. Each approved decision becomes a task of the kind {@code
+   * decision.TYPE}, so one handler in the mesh gets it. If that handler fails or its peer is lost,
+   * the task runs again, perhaps at another peer. After 100 failures, the task waits for {@code
+   * mesh retry}. It expires after 30 days without a handler.
+   */
+  void onApproved(String type, Handler handler);
+
+  /** Returns the decisions of which this peer has a copy, without asking other peers. */
+  List<Decision> localCopies();
+}

@@ -1,0 +1,112 @@
+package dev.mesh.decision;
+
+import dev.mesh.protocols.Names;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A question for voters. Immutable: each method returns a changed copy, or throws a {@link
+ * DecisionException} for an invalid value.
+ *
+ * @param id makes it safe to propose again; the mesh chooses one if it is empty, and always for
+ *     gossip
+ * @param type selects the validator, and the handler of the approved decision
+ * @param body any text, usually JSON
+ * @param voters the ids of peers or the names of agents; empty for all registered peers
+ * @param threshold the share of the voters that must approve
+ * @param deadline empty for {@link #DEFAULT_DURATION} after the proposal
+ */
+public record Proposal(
+    Optional<String> id,
+    Optional<String> type,
+    String body,
+    List<String> voters,
+    double threshold,
+    Optional<Instant> deadline,
+    Protocol protocol) {
+  public static final double DEFAULT_THRESHOLD = 0.67;
+  public static final Duration DEFAULT_DURATION = Duration.ofMinutes(5);
+  public static final int MAX_VOTERS = 1_000;
+  private static final int MAX_NAME = 80;
+
+  public Proposal {
+    id.ifPresent(it -> checkName("id", it));
+    type.ifPresent(it -> checkName("type", it));
+    voters = List.copyOf(voters);
+    checkVoters(voters);
+    if (!(threshold > 0 && threshold <= 1)) {
+      throw DecisionException.invalid(
+          "the threshold %s is out of range; give more than 0 and at most 1".formatted(threshold));
+    }
+    if (id.isPresent()
+        && (protocol == Protocol.GOSSIP || Protocol.of(id.get()) == Protocol.GOSSIP)) {
+      throw DecisionException.invalid(
+          "the mesh chooses the ids for gossip, and reserves the prefix 'gossip-'; leave out the id '%s'"
+              .formatted(id.get()));
+    }
+  }
+
+  /** Returns a proposal to all peers, with the default threshold and deadline, by Raft. */
+  public static Proposal of(String body) {
+    return new Proposal(
+        Optional.empty(),
+        Optional.empty(),
+        body,
+        List.of(),
+        DEFAULT_THRESHOLD,
+        Optional.empty(),
+        Protocol.RAFT);
+  }
+
+  public Proposal id(String value) {
+    return new Proposal(Optional.of(value), type, body, voters, threshold, deadline, protocol);
+  }
+
+  public Proposal type(String value) {
+    return new Proposal(id, Optional.of(value), body, voters, threshold, deadline, protocol);
+  }
+
+  public Proposal voters(List<String> names) {
+    return new Proposal(id, type, body, names, threshold, deadline, protocol);
+  }
+
+  public Proposal threshold(double share) {
+    return new Proposal(id, type, body, voters, share, deadline, protocol);
+  }
+
+  public Proposal deadline(Instant time) {
+    return new Proposal(id, type, body, voters, threshold, Optional.of(time), protocol);
+  }
+
+  public Proposal protocol(Protocol value) {
+    return new Proposal(id, type, body, voters, threshold, deadline, value);
+  }
+
+  private static void checkVoters(List<String> voters) {
+    if (voters.size() > MAX_VOTERS) {
+      throw DecisionException.invalid(
+          "%d voters are too many; name up to %d".formatted(voters.size(), MAX_VOTERS));
+    }
+    Set<String> seen = new HashSet<>();
+    for (String voter : voters) {
+      if (!seen.add(checkName("voter", voter))) {
+        throw DecisionException.invalid(
+            "the voter '%s' is named twice; name each voter once".formatted(voter));
+      }
+    }
+  }
+
+  /** Returns an id, a type or the name of a voter if it is valid, and throws otherwise. */
+  public static String checkName(String what, String name) {
+    if (!Names.isValid(name, MAX_NAME, "._-")) {
+      throw DecisionException.invalid(
+          "the %s '%.100s' is not 1 to %d letters, digits, '.', '_' or '-'"
+              .formatted(what, name, MAX_NAME));
+    }
+    return name;
+  }
+}

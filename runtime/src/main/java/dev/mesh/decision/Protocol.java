@@ -1,0 +1,43 @@
+package dev.mesh.decision;
+
+import java.time.Duration;
+import java.util.Locale;
+
+/** The way in which peers agree on the votes of a decision. */
+public enum Protocol {
+  /**
+   * A Raft group orders the votes. It needs a majority, and the outcome is the same at every peer.
+   */
+  RAFT(Duration.ofDays(30)),
+
+  /**
+   * Votes spread as rumours, and each peer counts them. This needs neither a leader nor a majority.
+   * If votes reach a peer too late, the decision may be expired there but decided at other peers.
+   */
+  GOSSIP(Duration.ofHours(1));
+
+  /**
+   * The ids of decisions by gossip begin like this, so that a peer finds them without a majority.
+   */
+  public static final String GOSSIP_PREFIX = "gossip-";
+
+  private final Duration longestVote;
+
+  Protocol(Duration longestVote) {
+    this.longestVote = longestVote;
+  }
+
+  /** Returns the longest time from a proposal to its deadline. */
+  public Duration longestVote() {
+    return longestVote;
+  }
+
+  /** Returns the protocol of the decision with this id. */
+  public static Protocol of(String id) {
+    return id.startsWith(GOSSIP_PREFIX) ? GOSSIP : RAFT;
+  }
+
+  public String text() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * Decisions by the votes of peers or agents. Begin with {@link dev.mesh.decision.Decisions}, which
+ * {@code Mesh.decisions()} returns. The rules are in {@code dev.mesh.protocols.decision}.
+ */
+package dev.mesh.decision;

@@ -1,0 +1,229 @@
+package dev.mesh.decision.service;
+
+import dev.mesh.decision.DecisionException;
+import dev.mesh.decision.DecisionException.Code;
+import dev.mesh.decision.Decisions;
+import dev.mesh.decision.Proposal;
+import dev.mesh.decision.Protocol;
+import dev.mesh.gossip.MeshGossip;
+import dev.mesh.groups.calls.Watches;
+import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Durations;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.Decision;
+import dev.mesh.protocols.decision.DecisionAnswer;
+import dev.mesh.protocols.decision.DecisionChanges;
+import dev.mesh.protocols.decision.Motion;
+import dev.mesh.statemachine.inmemory.ServiceGroup;
+import dev.mesh.task.Tasks;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * Implements {@link Decisions}: checks each call, and passes it to the protocol of its decision.
+ */
+public final class DecisionService implements Decisions {
+  public static final String GROUP = "mesh/decisions";
+
+  /**
+   * The services of the peer that decisions use.
+   *
+   * @param tasks completes when the peer is ready
+   */
+  public record Environment(
+      PeerState state,
+      CompletionStage<Tasks> tasks,
+      ServiceGroup group,
+      MeshGossip gossip,
+      Duration gossipInterval,
+      Store store) {}
+
+  private final OpenCalls calls;
+  private final PeerState peer;
+  private final Delivery delivery;
+  private final RaftProtocol raft;
+  private final GossipProtocol gossip;
+  private final Map<String, Validator> validators = new ConcurrentHashMap<>();
+
+  public DecisionService(ActorSystem<?> system, Environment environment) {
+    this.calls = OpenCalls.get(system);
+    this.peer = environment.state();
+    this.delivery = new Delivery(environment.tasks(), peer);
+    this.raft = new RaftProtocol(environment.group(), delivery);
+    this.gossip = new GossipProtocol(system, environment, delivery);
+  }
+
+  private VotingProtocol protocolOf(String id) {
+    return switch (Protocol.of(Proposal.checkName("id", id))) {
+      case RAFT -> raft;
+      case GOSSIP -> gossip;
+    };
+  }
+
+  @Override
+  public CompletionStage<Decision> propose(Proposal proposal) {
+    return call(
+        () -> {
+          Motion motion = motion(proposal, Instant.now());
+          Optional<String> objection = objection(motion);
+          if (objection.isPresent()) {
+            throw DecisionException.invalid("the proposal is refused: " + objection.get());
+          }
+          return protocolOf(motion.id()).propose(motion);
+        });
+  }
+
+  /** Fills in the defaults of a proposal, and checks its deadline. */
+  private Motion motion(Proposal proposal, Instant now) {
+    if (peer.registry().isEmpty()) {
+      throw unanswered("this peer is not a member of its mesh yet; wait for Mesh.ready()", false);
+    }
+    Instant deadline = proposal.deadline().orElse(now.plus(Proposal.DEFAULT_DURATION));
+    Instant latest = now.plus(proposal.protocol().longestVote());
+    if (!deadline.isAfter(now) || deadline.isAfter(latest)) {
+      throw DecisionException.invalid(
+          "the deadline %s is out of bounds; give a time between now and %s"
+              .formatted(deadline, latest));
+    }
+    String prefix = proposal.protocol() == Protocol.GOSSIP ? Protocol.GOSSIP_PREFIX : "";
+    return new Motion(
+        proposal.id().orElseGet(() -> prefix + UUID.randomUUID()),
+        proposal.type(),
+        proposal.body(),
+        proposal.voters().isEmpty()
+            ? peer.registry().stream().map(PeerId::value).sorted().toList()
+            : proposal.voters(),
+        proposal.threshold(),
+        now.toEpochMilli(),
+        deadline.toEpochMilli());
+  }
+
+  private Optional<String> objection(Motion motion) {
+    Optional<String> builtIn =
+        Delivery.isAssignment(motion) ? delivery.objection(motion) : Optional.empty();
+    return builtIn.or(
+        () -> motion.type().map(validators::get).flatMap(validator -> validator.objection(motion)));
+  }
+
+  @Override
+  public CompletionStage<Decision> vote(String id, boolean approve) {
+    return vote(id, peer.self().value(), approve);
+  }
+
+  @Override
+  public CompletionStage<Decision> vote(String id, String voter, boolean approve) {
+    return call(() -> protocolOf(id).vote(id, Proposal.checkName("voter", voter), approve));
+  }
+
+  @Override
+  public CompletionStage<Decision> await(String id, Duration wait) {
+    return call(() -> protocolOf(id).find(id))
+        .thenCompose(
+            known ->
+                known.isOpen() && wait.compareTo(Duration.ZERO) > 0
+                    ? awaitOutcome(id, wait)
+                    : CompletableFuture.completedStage(known));
+  }
+
+  private CompletionStage<Decision> awaitOutcome(String id, Duration wait) {
+    OpenCalls.Call<DecisionAnswer> outcome =
+        calls.open(Durations.min(wait, Protocol.RAFT.longestVote()), DecisionService::unanswered);
+    protocolOf(id).awaitOutcome(id, outcome::isDone).whenComplete(outcome::settle);
+    return call(() -> outcome.exceptionallyCompose(stillOpen -> protocolOf(id).find(id)));
+  }
+
+  @Override
+  public CompletionStage<List<Decision>> list() {
+    Comparator<Decision> newestFirst =
+        Comparator.comparingLong(it -> -it.motion().proposedAtMillis());
+    return translated(raft.list())
+        .thenApply(
+            kept ->
+                Stream.concat(kept.stream(), gossip.localCopies().stream())
+                    .sorted(newestFirst)
+                    .toList());
+  }
+
+  @Override
+  public Source<Decision, NotUsed> watch() {
+    return watch(raft).merge(watch(gossip));
+  }
+
+  private static Source<Decision, NotUsed> watch(VotingProtocol protocol) {
+    return Watches.follow(
+            DecisionChanges.NONE,
+            (last, isOver) -> translated(protocol.awaitChanges(last.revision(), isOver)))
+        .mapConcat(DecisionChanges::decisions);
+  }
+
+  @Override
+  public void validate(String type, Validator validator) {
+    validators.put(Proposal.checkName("type", type), validator);
+  }
+
+  @Override
+  public void onApproved(String type, Handler handler) {
+    if (type.equals(TASK_ASSIGNMENT)) {
+      throw DecisionException.invalid(
+          "the mesh itself handles the type '%s'; choose another type".formatted(type));
+    }
+    delivery.register(Proposal.checkName("type", type), handler);
+  }
+
+  @Override
+  public List<Decision> localCopies() {
+    return Stream.concat(raft.localCopies().stream(), gossip.localCopies().stream()).toList();
+  }
+
+  /** Makes a call. Its exceptions and refusals fail the stage. */
+  private static CompletionStage<Decision> call(Supplier<CompletionStage<DecisionAnswer>> call) {
+    return translated(CompletableFuture.completedStage(call).thenCompose(Supplier::get))
+        .thenApply(
+            answer -> {
+              if (answer instanceof DecisionAnswer.Refused refused) {
+                throw new DecisionException(
+                    Code.valueOf(refused.reason().name()), refused.message(), true);
+              }
+              return ((DecisionAnswer.Found) answer).decision();
+            });
+  }
+
+  private static <T> CompletionStage<T> translated(CompletionStage<T> stage) {
+    return stage.exceptionallyCompose(
+        failure ->
+            CompletableFuture.failedStage(
+                Failures.unwrap(failure) instanceof ReplicatedLogException log
+                    ? translate(log)
+                    : failure));
+  }
+
+  private static DecisionException translate(ReplicatedLogException failure) {
+    return switch (failure.reason()) {
+      case UNAVAILABLE -> unanswered(failure.getMessage(), false);
+      case OUTCOME_UNKNOWN -> unanswered(failure.getMessage(), true);
+      case OVERLOADED -> new DecisionException(Code.TOO_MUCH, failure.getMessage(), true);
+      case TOO_LARGE -> new DecisionException(Code.TOO_LARGE, failure.getMessage(), true);
+    };
+  }
+
+  static DecisionException unanswered(String why, boolean uncertain) {
+    return new DecisionException(Code.UNAVAILABLE, why, !uncertain);
+  }
+}

@@ -1,0 +1,154 @@
+package dev.mesh.decision.service;
+
+import dev.mesh.decision.Decisions;
+import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.Motion;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Task;
+import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.TypedHandler;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * Carries approved decisions out. A decision becomes a task, so that it reaches one handler, and
+ * another one after a failure. Several peers may deliver the same decision: they all submit the
+ * same task. Thread-safe.
+ */
+final class Delivery {
+  private static final String KIND_PREFIX = "decision.";
+
+  /** How long the task waits for a handler after the deadline of its decision. */
+  private static final Duration PATIENCE = Duration.ofDays(30);
+
+  /** The body of a {@link Decisions#TASK_ASSIGNMENT}. */
+  record Assignment(String task, String peer) {}
+
+  private final CompletionStage<Tasks> tasks;
+  private final PeerState state;
+
+  /** The ids of the decisions whose delivery is under way. */
+  private final Set<String> underWay = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param tasks completes when this peer is ready
+   */
+  Delivery(CompletionStage<Tasks> tasks, PeerState state) {
+    this.tasks = tasks;
+    this.state = state;
+  }
+
+  void register(String type, Decisions.Handler handler) {
+    TypedHandler<Motion> confirmed =
+        input -> {
+          handler.handle(input.payload());
+          return CompletableFuture.completedStage("confirmed");
+        };
+    tasks.thenAccept(ready -> ready.handle(KIND_PREFIX + type, Motion.class, confirmed));
+  }
+
+  /**
+   * Makes one attempt to deliver a decision, unless one is under way.
+   *
+   * @param onDone gets a note for people, unless the attempt has to be repeated
+   */
+  void deliver(Motion motion, Consumer<String> onDone) {
+    if (underWay.add(motion.id())) {
+      tasks
+          .thenCompose(
+              ready -> isAssignment(motion) ? assign(ready, motion) : submit(ready, motion))
+          .whenComplete(
+              (note, failure) -> {
+                if (failure == null) {
+                  onDone.accept(note);
+                } else if (!isTemporary(failure)) {
+                  onDone.accept(Failures.describe(failure));
+                }
+                underWay.remove(motion.id());
+              });
+    }
+  }
+
+  private static boolean isTemporary(Throwable failure) {
+    return !(Failures.unwrap(failure) instanceof TasksException refusal)
+        || EnumSet.of(
+                TasksException.Code.TOO_MUCH,
+                TasksException.Code.READ_ONLY,
+                TasksException.Code.UNAVAILABLE)
+            .contains(refusal.code());
+  }
+
+  private static CompletionStage<String> submit(Tasks ready, Motion motion) {
+    Task task =
+        Task.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
+            .id("decision:%s:%d".formatted(motion.id(), motion.proposedAtMillis()))
+            .retries(Task.MAX_RETRIES)
+            .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(PATIENCE));
+    return ready.enqueue(task).thenApply(submitted -> "submitted as task " + task.id());
+  }
+
+  // ---- assignments: carried out directly, because a delivery task might itself wait for a slot
+
+  static boolean isAssignment(Motion motion) {
+    return motion.type().equals(Optional.of(Decisions.TASK_ASSIGNMENT));
+  }
+
+  /** Returns why the body of an assignment is invalid; empty if it is valid. */
+  Optional<String> objection(Motion motion) {
+    try {
+      peerOf(assignment(motion));
+      return Optional.empty();
+    } catch (InvalidTaskException e) {
+      return Optional.of(e.getMessage());
+    }
+  }
+
+  private CompletionStage<String> assign(Tasks ready, Motion motion) {
+    Assignment assignment = assignment(motion);
+    PeerId peer = peerOf(assignment);
+    return ready
+        .assign(assignment.task(), peer)
+        .thenApply(
+            task ->
+                task.peer().equals(Optional.of(peer))
+                    ? "task '%s' was awarded to %s".formatted(task.id(), peer)
+                    : "task '%s' no longer waited for a peer".formatted(task.id()));
+  }
+
+  private static Assignment assignment(Motion motion) {
+    try {
+      Assignment assignment = JsonValues.read(Bytes.utf8(motion.body()), Assignment.class);
+      if (assignment != null && assignment.task() != null && assignment.peer() != null) {
+        Task.checkId(assignment.task());
+        return assignment;
+      }
+    } catch (IllegalArgumentException e) {
+      // has the same remedy as a missing field
+    }
+    throw new InvalidTaskException(
+        "the body must be {\"task\": ID, \"peer\": ID}, not %.100s".formatted(motion.body()));
+  }
+
+  private PeerId peerOf(Assignment assignment) {
+    List<PeerId> found = state.directory().peersCalled(assignment.peer());
+    if (found.size() != 1) {
+      throw new InvalidTaskException(
+          "'%.100s' is not the id or name of one peer; 'mesh peers' lists them"
+              .formatted(assignment.peer()));
+    }
+    return found.get(0);
+  }
+}

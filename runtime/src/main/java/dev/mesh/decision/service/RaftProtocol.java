@@ -1,0 +1,111 @@
+package dev.mesh.decision.service;
+
+import dev.mesh.protocols.decision.Decision;
+import dev.mesh.protocols.decision.DecisionAnswer;
+import dev.mesh.protocols.decision.DecisionChanges;
+import dev.mesh.protocols.decision.DecisionCommand;
+import dev.mesh.protocols.decision.DecisionTable;
+import dev.mesh.protocols.decision.Motion;
+import dev.mesh.statemachine.inmemory.ServiceGroup;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Keeps decisions in a Raft group. The group's leader ends overdue decisions, and delivers approved
+ * ones.
+ */
+final class RaftProtocol implements VotingProtocol {
+  private static final Duration LEADER_INTERVAL = Duration.ofMillis(250);
+
+  private final ServiceGroup group;
+  private final Delivery delivery;
+
+  /** The machine of this peer's replica; empty before the peer gets one. */
+  private volatile Optional<DecisionMachine> replica = Optional.empty();
+
+  RaftProtocol(ServiceGroup group, Delivery delivery) {
+    this.group = group;
+    this.delivery = delivery;
+    group.host(this::newMachine, LEADER_INTERVAL, () -> replica.ifPresent(this::lead));
+  }
+
+  private DecisionMachine newMachine() {
+    DecisionMachine machine = new DecisionMachine();
+    replica = Optional.of(machine);
+    return machine;
+  }
+
+  private void lead(DecisionMachine machine) {
+    machine.read(table -> table.overdue(System.currentTimeMillis())).forEach(this::apply);
+    for (Decision approved : machine.read(DecisionTable::undelivered)) {
+      delivery.deliver(
+          approved.motion(), note -> apply(new DecisionCommand.Delivered(approved.id(), note)));
+    }
+  }
+
+  private CompletionStage<DecisionAnswer> apply(DecisionCommand command) {
+    return group.propose(command.toBytes()).thenApply(DecisionAnswer::fromBytes);
+  }
+
+  @Override
+  public CompletionStage<DecisionAnswer> propose(Motion motion) {
+    return DecisionTable.sizeRefusal(motion)
+        .map(CompletableFuture::<DecisionAnswer>completedStage)
+        .orElseGet(() -> apply(new DecisionCommand.Propose(motion)));
+  }
+
+  @Override
+  public CompletionStage<DecisionAnswer> vote(String id, String voter, boolean approves) {
+    return apply(new DecisionCommand.Vote(id, voter, approves, System.currentTimeMillis()));
+  }
+
+  @Override
+  public CompletionStage<DecisionAnswer> find(String id) {
+    return group.read(DecisionMachine.find(id)).thenApply(DecisionAnswer::fromBytes);
+  }
+
+  @Override
+  public CompletionStage<DecisionAnswer> awaitOutcome(String id, BooleanSupplier isOver) {
+    return group.readUntil(() -> find(id), answer -> !VotingProtocol.isOpen(answer), isOver);
+  }
+
+  @Override
+  public CompletionStage<DecisionChanges> awaitChanges(long revision, BooleanSupplier isOver) {
+    return group.readUntil(
+        () -> changesAfter(revision), page -> !page.decisions().isEmpty(), isOver);
+  }
+
+  private CompletionStage<DecisionChanges> changesAfter(long revision) {
+    return group.read(DecisionMachine.changesAfter(revision)).thenApply(DecisionChanges::fromBytes);
+  }
+
+  CompletionStage<Collection<Decision>> list() {
+    return listAfter(0, new HashMap<>());
+  }
+
+  private CompletionStage<Collection<Decision>> listAfter(
+      long revision, Map<String, Decision> found) {
+    return changesAfter(revision)
+        .thenCompose(
+            page -> {
+              page.decisions().forEach(decision -> found.put(decision.id(), decision));
+              return page.more()
+                  ? listAfter(page.revision(), found)
+                  : CompletableFuture.completedStage(found.values());
+            });
+  }
+
+  List<Decision> localCopies() {
+    return replica
+        .filter(machine -> group.isHosted())
+        .map(machine -> machine.read(DecisionTable::all))
+        .orElse(List.of());
+  }
+}

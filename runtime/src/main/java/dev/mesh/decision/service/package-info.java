@@ -1,0 +1,7 @@
+/**
+ * The decisions as one peer offers them. Begin with {@link
+ * dev.mesh.decision.service.DecisionService}, which checks proposals and passes each call to a
+ * {@code VotingProtocol}. {@code Delivery} turns approved decisions into tasks. Uses {@code
+ * protocols.decision}, {@code statemachine}, {@code gossip} and {@code task}.
+ */
+package dev.mesh.decision.service;

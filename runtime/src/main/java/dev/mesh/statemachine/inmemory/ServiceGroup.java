@@ -1,0 +1,173 @@
+package dev.mesh.statemachine.inmemory;
+
+import dev.mesh.groups.calls.CommitSignals;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.ReplicatedLog;
+import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.statemachine.ReplicatedMachine;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * The group of a state machine that belongs to the mesh itself, such as the table of locks. The
+ * first command in the mesh creates the group, so an unused service costs nothing. All commands
+ * must be safe to apply twice. Stages fail with {@link ReplicatedLogException}. Thread-safe.
+ */
+public final class ServiceGroup {
+  private final String name;
+  private final ActorSystem<?> system;
+  private final ReplicatedGroups groups;
+  private final Supplier<Directory> directory;
+  private final ReplicatedLogExtension logs;
+  private final AtomicBoolean isTicking = new AtomicBoolean();
+
+  /** The latest attempt to create the group; null before the first. */
+  private CompletableFuture<GroupId> creation;
+
+  /**
+   * @param directory returns the latest directory that this peer knows
+   */
+  public ServiceGroup(
+      String name, ActorSystem<?> system, ReplicatedGroups groups, Supplier<Directory> directory) {
+    this.name = name;
+    this.system = system;
+    this.groups = groups;
+    this.directory = directory;
+    this.logs = ReplicatedLogExtension.get(system);
+  }
+
+  /**
+   * Lets this peer hold a replica of the group.
+   *
+   * @param machine creates an empty machine for the replica
+   * @param leaderTick runs after each {@code interval} while the replica leads
+   */
+  public void host(Supplier<ReplicatedMachine> machine, Duration interval, Runnable leaderTick) {
+    Runnable tick = () -> known().filter(groups::isLeader).ifPresent(group -> leaderTick.run());
+    MachineRegistry.get(system)
+        .register(
+            name,
+            () -> {
+              if (isTicking.compareAndSet(false, true)) {
+                system
+                    .scheduler()
+                    .scheduleWithFixedDelay(interval, interval, tick, system.executionContext());
+              }
+              return machine.get();
+            });
+  }
+
+  private Optional<GroupId> known() {
+    return directory.get().groupNamed(name);
+  }
+
+  /** Creates the group unless it exists, and returns its id. */
+  public CompletionStage<GroupId> open() {
+    return known().map(CompletableFuture::completedStage).orElseGet(this::create);
+  }
+
+  private synchronized CompletionStage<GroupId> create() {
+    if (creation == null || creation.isDone()) {
+      creation = groups.create(name).thenCompose(groups::awaitAnswer).toCompletableFuture();
+    }
+    return creation;
+  }
+
+  /** Returns whether this peer has a replica of the group. */
+  public boolean isHosted() {
+    return known().filter(groups::hasReplica).isPresent();
+  }
+
+  /** Applies a command at least once, and returns the machine's answer. */
+  public CompletionStage<Bytes> propose(Bytes command) {
+    return open()
+        .thenCompose(group -> logs.log().propose(group, command))
+        .thenApply(ReplicatedLog.Applied::answer);
+  }
+
+  /** Asks the machine, linearizably. */
+  public CompletionStage<Bytes> read(Bytes query) {
+    return open()
+        .thenCompose(
+            group ->
+                logs.log()
+                    .readIndex(group)
+                    .thenCompose(index -> logs.log().query(group, index, query)))
+        .thenApply(QueryAnswer::read);
+  }
+
+  /**
+   * Repeats a read after each commit, until its answer is the wanted one. A read that fails for
+   * lack of a majority is repeated, too.
+   *
+   * @param isOver says whether the caller has stopped waiting; the stage is then cancelled
+   */
+  public <T> CompletionStage<T> readUntil(
+      Supplier<CompletionStage<T>> read, Predicate<T> isWanted, BooleanSupplier isOver) {
+    RepeatedRead<T> repeated = new RepeatedRead<>(read, isWanted, isOver);
+    repeated.attempt();
+    return repeated.answer;
+  }
+
+  private final class RepeatedRead<T> {
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
+    private final OpenCalls calls = OpenCalls.get(system);
+    private final OpenCalls.Call<T> answer = calls.open(ServiceGroup::unavailable);
+    private final Supplier<CompletionStage<T>> read;
+    private final Predicate<T> isWanted;
+    private final BooleanSupplier isOver;
+
+    RepeatedRead(Supplier<CompletionStage<T>> read, Predicate<T> isWanted, BooleanSupplier isOver) {
+      this.read = read;
+      this.isWanted = isWanted;
+      this.isOver = isOver;
+    }
+
+    void attempt() {
+      if (isOver.getAsBoolean()) {
+        answer.cancel(false);
+      } else if (!answer.isDone()) {
+        open().thenCompose(this::readOrWait).whenComplete((done, failure) -> attempted(failure));
+      }
+    }
+
+    private CompletionStage<Void> readOrWait(GroupId group) {
+      CompletionStage<Void> commit = CommitSignals.get(system).next(group);
+      return read.get()
+          .thenCompose(
+              value -> {
+                if (isWanted.test(value)) {
+                  answer.complete(value);
+                }
+                return answer.isDone() ? CompletableFuture.completedStage(null) : commit;
+              });
+    }
+
+    private void attempted(Throwable failure) {
+      if (failure == null) {
+        attempt();
+      } else if (Failures.unwrap(failure) instanceof ReplicatedLogException) {
+        calls.runAfter(RETRY_INTERVAL, this::attempt);
+      } else {
+        answer.completeExceptionally(failure);
+      }
+    }
+  }
+
+  private static Throwable unavailable(String why, boolean uncertain) {
+    return new ReplicatedLogException(ReplicatedLogException.Reason.UNAVAILABLE, why);
+  }
+}
