@@ -154,9 +154,9 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns this peer's own session, whose time-out is {@code mesh.locks.session-timeout}. After it
-   * has ended, the next call opens a new one. Closing it has no effect, because all code at this
-   * peer shares it.
+   * Returns this peer's own session, whose time-out is {@code mesh.locks.session-timeout}. After
+   * the session has ended, the next call opens a new one. Closing the session has no effect,
+   * because all code at this peer shares it.
    */
   public CompletionStage<Session> session() {
     return peer.locks().ownSession().thenApply(session -> session);
@@ -205,9 +205,9 @@ public final class Mesh implements Extension, LockFactory {
 
   /**
    * Returns mean, sum, count, minimum and maximum of a value over all peers, as gossip last
-   * computed them; empty until then. The mesh itself provides {@code load}: the tasks that run or
-   * wait at a peer, as a multiple of those that can run at once. Applications add values with
-   * {@link MeshGossip#contribute}.
+   * computed them; empty until then. The mesh itself provides {@code load}: the number of tasks
+   * that run or wait at a peer, divided by the number that can run there at once. Applications add
+   * values with {@link MeshGossip#contribute}.
    */
   public Optional<Aggregate> aggregate(String name) {
     return peer.gossip().aggregate(name);
@@ -216,8 +216,9 @@ public final class Mesh implements Extension, LockFactory {
   /**
    * Joins a group that replicates the application's own state machine. The first call in the mesh
    * creates the group. The mesh chooses the peers that hold replicas, so every peer must call this
-   * each time it starts. The stage completes when the group answers, which needs the calls of a
-   * majority of the chosen peers. The stage fails after {@code mesh.replication.group-timeout}.
+   * each time it starts. The stage completes when the group answers, which requires that a majority
+   * of the chosen peers have called this method. The stage fails after {@code
+   * mesh.replication.group-timeout}.
    *
    * @param name the group's name, the same at all peers: 1 to 100 letters, digits, {@code . _ - /}
    * @param machine creates an empty machine for this peer's replica

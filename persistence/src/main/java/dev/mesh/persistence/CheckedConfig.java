@@ -44,8 +44,9 @@ public final class CheckedConfig {
   }
 
   /**
-   * Refuses keys below {@code section} that are in no {@code reference.conf}, since most are
-   * misspelt. Accepts any system property, as programs use them for their own purposes.
+   * Refuses keys below {@code section} that no {@code reference.conf} defines, since such keys are
+   * usually misspelt. Accepts all system properties, because programs use them for their own
+   * purposes.
    */
   public static void refuseUnknownKeys(Config root, String section) {
     Set<String> known =

@@ -9,7 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
-/** Finds the real cause of a failed future, and describes failures to people. */
+/** Finds the real cause of a failed future, and describes failures in plain words. */
 public final class Failures {
   private Failures() {}
 
@@ -51,7 +51,7 @@ public final class Failures {
     if (message == null || message.isBlank()) {
       return "it failed with " + name + " and no message";
     }
-    // A message of one word explains nothing: that of a NoClassDefFoundError is the class's name.
+    // One word explains nothing: a NoClassDefFoundError, for example, gives only a class name.
     return message.contains(" ") ? message : name + ": " + message;
   }
 

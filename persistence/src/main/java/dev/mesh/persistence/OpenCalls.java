@@ -274,7 +274,7 @@ public final class OpenCalls implements Extension {
   public <T> CompletionStage<T> follow(CompletionStage<T> work, Unanswered unanswered) {
     CompletableFuture<T> known = work.toCompletableFuture();
     if (known.isDone()) {
-      return known.copy(); // also after the end of the actor system
+      return known.copy(); // works even after the actor system has ended
     }
     Call<T> call = open(unanswered);
     work.whenComplete(call::settle);
@@ -336,7 +336,7 @@ public final class OpenCalls implements Extension {
       scheduleCheck();
     } else {
       checkScheduled.set(false);
-      // A call opened just before this line relied on the check that has ended.
+      // Check again: a call opened while the flag was still set has scheduled no check.
       if (check(late) && checkScheduled.compareAndSet(false, true)) {
         scheduleCheck();
       }
@@ -361,7 +361,7 @@ public final class OpenCalls implements Extension {
     giveUp(open, "this peer has ended");
   }
 
-  /** Fails calls on a thread of its own, since callers may react slowly. */
+  /** Fails calls on a new thread, because their callbacks may be slow. */
   private static void giveUp(List<Call<?>> calls, String why) {
     if (!calls.isEmpty()) {
       Thread thread =

@@ -15,8 +15,8 @@ public interface ReplicatedLog {
 
   /**
    * Proposes a command to a group. The stage completes with the state machine's answer, once the
-   * command is on disk at a majority and applied. An implementation may propose it again after an
-   * unknown outcome, so applying a command twice must do no harm.
+   * command is on disk at a majority and applied. An implementation may propose the command again
+   * after an unknown outcome, so commands must be idempotent.
    */
   CompletionStage<Applied> propose(GroupId group, Bytes command);
 

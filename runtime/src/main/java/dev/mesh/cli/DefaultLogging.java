@@ -14,9 +14,9 @@ import org.slf4j.Logger;
  * standard error. Client commands log nothing. Users may replace it with a file of their own, like
  * {@code config/logback.xml}.
  *
- * <p>Logback finds this class as a service, also in applications that embed a peer. In those, the
- * class does nothing. The configuration is in Java, because Logback loads hundreds of classes to
- * read XML.
+ * <p>Logback finds this class as a service, also in applications that embed a peer. In such
+ * applications, the class does nothing. The configuration is in Java, because Logback loads
+ * hundreds of classes to read XML.
  */
 public final class DefaultLogging extends ContextAwareBase implements Configurator {
   private static volatile boolean enabled;

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code mesh kv}: reads and writes the shared memory. {@link KvListCommand} and {@link
- * KvWatchCommand} read many keys, the commands here a single one.
+ * KvWatchCommand} read many keys; the commands here work on a single key.
  */
 @Command(
     name = "kv",

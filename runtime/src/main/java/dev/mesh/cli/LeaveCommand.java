@@ -77,8 +77,8 @@ final class LeaveCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns whether the peer has left. A peer that has left also stops, so if the answering peer
-   * itself leaves and no other can be asked, its silence means that it has left.
+   * Returns whether the peer has left. A peer that has left also stops. So if the leaving peer is
+   * the one that was answering, and now no peer answers, it counts as having left.
    */
   private static boolean hasLeft(MeshClient client, String id, String answering) {
     try {

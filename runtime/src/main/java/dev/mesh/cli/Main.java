@@ -89,7 +89,7 @@ public final class Main implements Runnable {
 
   /** Runs one command and ends the process with its exit code. */
   public static void main(String[] args) {
-    if (System.getProperty("logback.configurationFile") == null) { // the user has none
+    if (System.getProperty("logback.configurationFile") == null) { // no custom configuration
       DefaultLogging.enable();
     }
     int exitCode =

@@ -117,7 +117,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
   }
 
   /**
-   * This peer can do more or less than before.
+   * The {@link PeerMode} of this peer has changed.
    *
    * @param why what the peer waits for or lacks; empty if it lacks nothing
    */

@@ -96,8 +96,8 @@ public final class MeshEvents {
   /**
    * Returns the events with greater ids.
    *
-   * @param id of any event, also of an earlier process. If the id is greater than all here, it
-   *     comes from another peer, and all events are returned
+   * @param id the id of any event, even one of an earlier process. If the id is greater than all
+   *     ids in this log, it comes from another peer, and all events are returned
    */
   public synchronized Batch after(long id) {
     if (id >= nextId) {

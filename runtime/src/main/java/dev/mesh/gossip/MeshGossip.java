@@ -13,14 +13,14 @@ import java.util.function.DoubleSupplier;
  * writers' clocks.
  *
  * <p>Entries live in the peers' heaps. Use {@link dev.mesh.memory.Memory} for values that must be
- * kept or agreed on. A peer holds up to 4096 entries, deleted ones included for 10 minutes. A key
- * has up to 256 bytes in UTF-8, a value up to 4 KiB. Thread-safe; nothing here blocks.
+ * kept or agreed on. A peer holds up to 4096 entries; a deleted entry still counts for 10 minutes.
+ * A key has up to 256 bytes in UTF-8, a value up to 4 KiB. Thread-safe; nothing here blocks.
  */
 public interface MeshGossip {
 
   /**
-   * Receives changes, one at a time. It may block; meanwhile, only the latest change of each key
-   * waits.
+   * Receives changes, one at a time. The listener may block; meanwhile, only the latest change of
+   * each key is queued.
    */
   @FunctionalInterface
   interface Listener {

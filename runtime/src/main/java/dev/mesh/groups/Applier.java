@@ -28,8 +28,8 @@ final class Applier {
 
   /**
    * @param appliedTerm the term of the last entry that the machine had applied when it was opened
-   * @param onWritable called on any thread once a machine that had too much to write takes entries
-   *     again; it makes the replica call {@link #resume} on its own thread
+   * @param onWritable called on any thread when backpressure from the machine ends; makes the
+   *     replica call {@link #resume} on its own thread
    */
   Applier(StateMachine machine, ClientRequests clients, long appliedTerm, Runnable onWritable) {
     this.machine = machine;

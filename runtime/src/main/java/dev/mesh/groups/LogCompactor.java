@@ -34,9 +34,9 @@ final class LogCompactor {
   }
 
   /**
-   * Returns the compaction that is due, if any. Call it at every flush, because the machine may
-   * have stored its state since the last one. While a full log refuses commands, only heartbeats
-   * cause a flush.
+   * Returns the compaction that is due, if any. Call this method at every flush, because the
+   * machine may have stored its state since the previous flush. While a full log refuses commands,
+   * only heartbeats cause a flush.
    */
   Optional<Input> nextCompaction() {
     if (!isNeeded()) {

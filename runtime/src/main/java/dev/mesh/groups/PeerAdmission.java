@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * acknowledgements ({@link Directory#objection}). Such a peer sends no Raft messages, and other
  * peers refuse its streams. Thread-safe.
  *
- * <p>A peer decides this whenever another one opens a stream, by the latest directory that it
- * knows. At first that is the directory on its disk, so the rule holds before any group has a
+ * <p>Whenever another peer opens a stream, this peer checks the sender against the latest known
+ * directory. At first that is the directory on its disk, so the rule holds before any group has a
  * leader.
  */
 public final class PeerAdmission {

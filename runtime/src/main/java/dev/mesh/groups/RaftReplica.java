@@ -68,7 +68,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   private record TimerFired(Timer timer) implements Event {}
 
-  /** The state machine, which had too much to write, takes entries again. */
+  /** Backpressure has ended: the state machine accepts entries again. */
   record MachineWritable() implements Event {}
 
   record StorageFailed(Throwable cause) implements Event {}
@@ -257,8 +257,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   }
 
   /**
-   * Passes a timer on, unless one of the messages that came before it has set the timer again. A
-   * follower must not forget that it has just heard from its leader.
+   * Passes a fired timer to the core, unless an earlier message in the mailbox has restarted the
+   * timer. A follower must not forget that it has just heard from its leader.
    */
   private Behavior<GroupMessage> onTimerFired(TimerFired fired) {
     flush();
@@ -276,7 +276,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     }
   }
 
-  /** Handles the input if the group is idle, and returns whether it is. */
+  /** Handles the input only if the group is idle. Returns whether the input was handled. */
   private boolean stepIdle(Input input) {
     if (stopped || compactor.isNeeded()) {
       return false;

@@ -65,7 +65,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
 
   public sealed interface Command {}
 
-  /** Brings the current directory. One that is older than the last is ignored. */
+  /** Brings the current directory. An outdated version is ignored. */
   public record DirectoryChanged(Directory directory) implements Command {}
 
   /** Makes all replicas hand over their leaderships, because this peer is about to stop. */

@@ -91,9 +91,10 @@ final class ReplicaOpener {
   }
 
   /**
-   * Returns whether only a leader or a candidate sends such a message. A read-only peer does not
-   * send them, because it must not lead: callers beyond a network partition could not reach it,
-   * even if its streams still work. It still follows and votes.
+   * Returns whether the message is of a kind that only leaders and candidates send. A read-only
+   * peer does not send such messages, because it must not lead: callers beyond a network partition
+   * could not reach it, even if its streams still work. The peer still acts as a follower and
+   * votes.
    */
   private static boolean isOfLeader(Message message) {
     return message instanceof Message.AppendEntries

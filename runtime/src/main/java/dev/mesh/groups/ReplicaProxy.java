@@ -16,8 +16,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Receives the calls of all peers for all groups, and passes each to the group's replica here. One
- * actor does this for all replicas, because another peer may learn sooner than this one that a
- * replica is to start here. Thread-safe.
+ * actor does this for all replicas, because a call may arrive before this peer has learned that it
+ * should start the replica. Thread-safe.
  */
 public final class ReplicaProxy {
   private final Map<GroupId, ActorRef<GroupMessage>> replicas = new ConcurrentHashMap<>();

@@ -11,7 +11,7 @@ public interface StateMachineFactory {
 
   /**
    * Returns whether this peer has a state machine for groups of this name. If it has none, the
-   * replica starts later, once {@link #onRegistered} tells that one was added.
+   * replica starts later, once {@link #onRegistered} reports that the machine was added.
    */
   default boolean isKnown(String name) {
     return true;

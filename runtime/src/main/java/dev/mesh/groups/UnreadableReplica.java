@@ -35,7 +35,10 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
   /** The usual time between two checks whether the group can do without this replica. */
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
-  /** The copies that must be left, so that no single disk holds the last one. */
+  /**
+   * The number of other up-to-date replicas needed before this replica is removed, so that the data
+   * never depends on a single disk.
+   */
   private static final int MIN_OTHER_COPIES = 2;
 
   /** A message of this actor to itself. */

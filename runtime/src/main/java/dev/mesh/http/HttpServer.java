@@ -39,7 +39,8 @@ public final class HttpServer {
   private static final Duration RESPONSE_GRACE = Duration.ofMillis(1_600);
 
   /**
-   * How long a stop waits for sockets to take the last bytes. An endless response uses all of it.
+   * How long a stop waits for sockets to take the last bytes. An endless response uses all of this
+   * time.
    */
   private static final Duration FLUSH_GRACE = Duration.ofMillis(500);
 

@@ -23,7 +23,7 @@ import java.util.Set;
 
 /**
  * Writes entries of the shared memory as JSON, and reads transactions. The field {@code value}
- * holds a value that is UTF-8, {@code valueBase64} any other.
+ * holds a value that is valid UTF-8; {@code valueBase64} holds any other value.
  */
 final class MemoryJson {
   private MemoryJson() {}

@@ -38,7 +38,8 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * The routes below {@code /v1/tasks}: submit, read, list, cancel, retry and signal tasks. {@link
- * TaskJson} has the form of a task, {@link TaskLines} the submission of many tasks in one request.
+ * TaskJson} defines the JSON form of a task, and {@link TaskLines} handles the submission of many
+ * tasks in one request.
  */
 final class TaskRoutes extends AllDirectives {
   private static final ContentType NDJSON = ContentTypes.parse("application/x-ndjson");

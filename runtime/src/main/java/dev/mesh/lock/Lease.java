@@ -14,12 +14,15 @@ public interface Lease extends AutoCloseable {
    */
   long token();
 
-  /** Returns whether this peer surely holds the lock. False before anybody else can get it. */
+  /**
+   * Returns whether this peer is guaranteed to hold the lock. The result turns false before anybody
+   * else can get the lock.
+   */
   boolean isHeld();
 
   /**
-   * Calls {@code action} once if the lock is lost before {@link #close}. It runs as soon as {@link
-   * #isHeld} is false, or when a frozen process goes on.
+   * Calls {@code action} once if the lock is lost before {@link #close}. The action runs as soon as
+   * {@link #isHeld} is false, or when a frozen process resumes.
    */
   void onLost(Runnable action);
 

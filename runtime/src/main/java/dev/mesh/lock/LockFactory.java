@@ -8,7 +8,9 @@ public interface LockFactory {
   /** Returns a lock that has one holder at a time in the whole mesh. */
   MeshLock lock(String name);
 
-  /** Returns the same lock for reading: it can have many holders, but none beside a writer. */
+  /**
+   * Returns the same lock for reading: it can have many holders, but none while a writer holds it.
+   */
   MeshLock sharedLock(String name);
 
   /**

@@ -27,7 +27,7 @@ public interface Locks {
   /**
    * Opens a session and returns its id.
    *
-   * @param owner a name for people
+   * @param owner a human-readable name
    * @param timeout {@link #SHORTEST_TIMEOUT} to {@link #LONGEST_TIMEOUT}
    */
   CompletionStage<String> open(String owner, Duration timeout);
@@ -50,11 +50,11 @@ public interface Locks {
   CompletionStage<Long> acquire(String session, String name, Permits permits, Duration wait);
 
   /**
-   * Releases a lock. After {@code UNAVAILABLE}, repeat the call before you ask for the lock again:
-   * the session would get its old token, and a late release would take the lock away.
+   * Releases a lock. After {@code UNAVAILABLE}, repeat the call before you ask for the lock again.
+   * Otherwise the session would get its old token, and a late release would take the lock away.
    *
-   * @param token the token of the grant, so that a late call does not release a newer one; 0 for
-   *     all that the session has of the lock
+   * @param token the token of the grant, so that a late call does not release a newer one; 0 to
+   *     release all of the session's claims on the lock
    */
   CompletionStage<Void> release(String session, String name, long token);
 

@@ -14,7 +14,7 @@ public interface MeshLock {
   /**
    * Waits for the lock, for at most {@code wait}; zero does not wait. The stage fails with {@link
    * LockException}, and with {@code HELD} if others hold the lock for longer. Cancelling the future
-   * takes the request back.
+   * withdraws the request.
    */
   CompletionStage<Lease> acquire(Duration wait);
 

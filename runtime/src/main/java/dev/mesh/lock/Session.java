@@ -11,7 +11,7 @@ package dev.mesh.lock;
 public interface Session extends LockFactory, AutoCloseable {
   String id();
 
-  /** Returns whether the session surely lives. Once false, it stays false. */
+  /** Returns whether the session is guaranteed to be alive. Once false, the result stays false. */
   boolean isAlive();
 
   /** Calls {@code action} once when the session has ended, for whatever reason. */

@@ -3,7 +3,7 @@ package dev.mesh.memory;
 import java.util.Optional;
 
 /**
- * A change of a key, or a sign from the watch itself.
+ * A change of a key, or a marker from the watch itself.
  *
  * @param key the changed key; empty for {@link Kind#RESTART} and {@link Kind#READY}
  * @param revision grows with each change, and a new watch can start after it; empty while the watch

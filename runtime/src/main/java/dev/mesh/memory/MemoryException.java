@@ -13,11 +13,11 @@ public class MemoryException extends RuntimeException {
   public enum Code {
     /** The input is wrong; the same call will fail again. */
     INVALID(400),
-    /** The key has another version than expected: a {@link MismatchException}. */
+    /** The key does not have the expected version: a {@link MismatchException}. */
     MISMATCH(412),
     /** The session to which a value should be bound has ended. */
     NO_SESSION(404),
-    /** The value is no whole number, or the sum would not fit into 64 bits. */
+    /** The value is not an integer, or the sum would not fit into 64 bits. */
     NO_COUNTER(409),
     /** The value or the key is too large. */
     TOO_LARGE(413),

@@ -1,6 +1,6 @@
 package dev.mesh.memory;
 
-/** A key has another version than a write expected. Nothing was changed. */
+/** A key does not have the version that a write expected. Nothing was changed. */
 public final class MismatchException extends MemoryException {
   private static final long serialVersionUID = 1L;
 

@@ -10,12 +10,12 @@ import java.util.OptionalLong;
  *
  * @param expected the version that the key must have, {@link Memory#ABSENT} if it must not exist;
  *     empty for any
- * @param ttl the time to live; empty for ever
- * @param session the id of a session with which the value ends, if any
+ * @param ttl the time to live; empty if the value does not expire
+ * @param session the id of the session whose end removes the value, if any
  */
 public record WriteOptions(
     OptionalLong expected, Optional<Duration> ttl, Optional<String> session) {
-  /** Writes in any case, and for ever. */
+  /** An unconditional write of a value that never expires. */
   public static final WriteOptions ALWAYS =
       new WriteOptions(OptionalLong.empty(), Optional.empty(), Optional.empty());
 

@@ -17,7 +17,7 @@ import org.apache.pekko.cluster.MemberStatus;
  * After each change, and as long as a member is not up or not reachable, this actor asks for the
  * same work several times a second.
  *
- * <p>It is a child of the cluster's core, which understands its requests. These requests are
+ * <p>This actor is a child of the cluster's core, which handles the requests. These requests are
  * internal to Pekko; without them, the cluster would only be slower.
  */
 final class ClusterPace extends AbstractActorWithTimers {

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The address at which other peers reach this peer. If none is configured, it is the seed that is
- * an address of this machine, or else the address from which this machine reaches the seeds. So all
- * peers of a mesh can start with the same configuration file.
+ * The address at which other peers reach this peer. If no address is configured, the peer uses the
+ * seed that names this machine, or else the local address from which this machine reaches the
+ * seeds. So all peers of a mesh can start with the same configuration file.
  *
  * @param hostname the name or address that other peers use
  * @param bind the address to listen on, if {@code hostname} resolves to a loopback address here

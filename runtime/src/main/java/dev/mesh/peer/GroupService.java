@@ -301,7 +301,7 @@ final class GroupService {
     metadata.save(latest);
     Directory remaining = latest.afterLossOf(mesh.forgotten());
     if (!remaining.peers().equals(latest.peers())) {
-      // If this proposal is lost, the next directory repeats it.
+      // If this proposal is lost, it is sent again when the next directory arrives.
       propose(new DirectoryCommand.Forget(mesh.forgotten()));
     }
     publish(remaining);

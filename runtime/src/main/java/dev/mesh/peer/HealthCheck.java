@@ -26,7 +26,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Asks all peers and replicas for their condition, and finds out what is wrong. Thread-safe. */
 public final class HealthCheck {
-  /** A voter that lacks more log entries counts as behind. Under load, a few are always missing. */
+  /**
+   * A voter that lacks more than this many log entries counts as behind. Under load, a few are
+   * always missing.
+   */
   private static final long MAX_LAG = 1000;
 
   private final OpenCalls calls;

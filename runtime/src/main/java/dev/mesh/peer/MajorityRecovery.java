@@ -61,7 +61,7 @@ public final class MajorityRecovery {
    * already.
    *
    * @param lost the peers that will never return
-   * @param operations of this peer
+   * @param operations the group operations of this peer
    * @return what the mesh may have lost with them; the stage fails with {@link
    *     GroupChangeException} if a majority of the peers is running, or a lost peer still answers
    * @throws GroupChangeException if one of the peers is unknown

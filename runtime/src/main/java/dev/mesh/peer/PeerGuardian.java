@@ -54,8 +54,8 @@ import org.apache.pekko.cluster.typed.Subscribe;
  *       reaches a majority and knows the committed directory.
  * </ol>
  *
- * <p>{@link ProtocolActors} restarts the actors that can learn their state again. If any other
- * actor fails, the whole peer fails, and a new process recovers from disk.
+ * <p>{@link ProtocolActors} restarts the actors that can rebuild their state. If any other actor
+ * fails, the whole peer fails, and a new process recovers from disk.
  */
 public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private static final Duration LEDGER_RETRY = Duration.ofMillis(500);
@@ -296,7 +296,10 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .complete(Optional.of("this peer is still starting, or reaches no majority of its mesh"));
   }
 
-  /** Tells all peers at once, so that none gives this peer another task or leadership. */
+  /**
+   * Announces the stop to all peers at once, so that none gives this peer another task or
+   * leadership.
+   */
   private Behavior<Command> onRetire(Retire retire) {
     DiscoveryActor.PeerStops stops = new DiscoveryActor.PeerStops(peer.id(), peer.incarnation());
     for (PeerId other : state.registry()) {

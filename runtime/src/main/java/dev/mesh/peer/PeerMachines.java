@@ -23,7 +23,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 
 /** Opens the state machine of each group that has a replica at this peer. */
 final class PeerMachines implements StateMachineFactory {
-  /** Runs queries, which read the disk, apart from the groups' own thread. */
+  /** The dispatcher for queries, which keeps their disk reads off the groups' thread. */
   private static final DispatcherSelector QUERIES =
       DispatcherSelector.fromConfig("mesh.persistence.local.replay-dispatcher");
 
@@ -36,7 +36,7 @@ final class PeerMachines implements StateMachineFactory {
   /**
    * Creates the factory.
    *
-   * @param tasks works beside the replica of the ledger
+   * @param tasks provides the leader service for the ledger's replica
    * @param directoryChanged called with each directory that this peer's replica of group 0 applies;
    *     must not block
    */

@@ -28,11 +28,11 @@ public final class PekkoLease extends org.apache.pekko.coordination.lease.javads
   private final LeaseSettings settings;
   private final CompletionStage<MeshLock> lock;
 
-  /** The latest request for the lock, which is empty if another owner held it. */
+  /** The latest request for the lock. The result is empty if another owner held the lock. */
   private CompletableFuture<Optional<Lease>> request =
       CompletableFuture.completedFuture(Optional.empty());
 
-  /** The latest callback for that request, which runs if its lock is lost. */
+  /** The latest callback for {@link #request}. The callback runs if the lock is lost. */
   private AtomicReference<Runnable> onLost = new AtomicReference<>();
 
   /** Pekko calls this constructor, perhaps while its cluster starts, so it must not block. */

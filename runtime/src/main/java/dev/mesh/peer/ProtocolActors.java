@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Starts the actors of the protocols as children of the {@link PeerGuardian}. An actor that can
- * learn its state again is restarted when it fails. Used by the guardian's thread.
+ * rebuild its state is restarted when it fails. Used by the guardian's thread.
  */
 final class ProtocolActors {
   private static final Duration RESTART_MIN = Duration.ofMillis(500);
@@ -46,7 +46,7 @@ final class ProtocolActors {
             guardian.spawn(restarting(ReputationActor.create(peer)), ReputationActor.NAME));
   }
 
-  /** Supervises an actor that can learn its state again. */
+  /** Supervises an actor that can rebuild its state. */
   static <T> Behavior<T> restarting(Behavior<T> behavior) {
     return Behaviors.supervise(behavior)
         .onFailure(SupervisorStrategy.restartWithBackoff(RESTART_MIN, RESTART_MAX, 0.2));

@@ -131,7 +131,10 @@ final class TaskService {
     return messages;
   }
 
-  /** Returns the service that works beside a replica of the ledger while it leads. */
+  /**
+   * Returns the service that runs alongside a replica of the ledger while that replica is the
+   * leader.
+   */
   LeaderService leaderService(TaskMachine machine) {
     return node.createDeskHost(machine, sessions);
   }
@@ -178,7 +181,7 @@ final class TaskService {
     node.forgetOldTasks();
   }
 
-  /** Updates what depends on the registered peers and on whether this one is drained. */
+  /** Updates what depends on the registered peers and on whether this peer is drained. */
   void onDirectoryChanged() {
     updateOffer();
     node.updateRing();

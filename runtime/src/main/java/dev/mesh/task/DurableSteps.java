@@ -6,13 +6,15 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 
 /**
- * Divides the work of a handler into steps that survive it. The mesh stores the result of each
- * finished step before the next one begins. After a failure or a wait, the handler runs again from
- * its top, perhaps at another peer, and finished steps return their stored results without running.
+ * Divides the work of a handler into steps whose results survive a failure of the handler. The mesh
+ * stores the result of each finished step before the next one begins. After a failure or a wait,
+ * the handler runs again from its top, perhaps at another peer, and finished steps return their
+ * stored results without running.
  *
  * <p>Code between the steps runs each time, so everything with an effect belongs in a step. A step
  * runs again if its peer is lost before the mesh has stored its result, or if it has failed. So do
- * not catch the failure of a step; return what the handler has to know as a result.
+ * not catch the failure of a step; if the handler must react to an error, return that error as the
+ * step's result.
  *
  * <p>Steps run one after the other. Each has a name of its own, of 1 to 100 characters of {@code
  * [A-Za-z0-9._-]}. A task can have 1,000 steps with 128 KiB of results, and as many signals.
@@ -50,28 +52,31 @@ public interface DurableSteps {
         });
   }
 
-  /** Waits for at least {@code duration}. Sleeps are numbered: the second one stays the second. */
+  /**
+   * Waits for at least {@code duration}. Sleeps are identified by their order, which must be the
+   * same in every run.
+   */
   void sleep(Duration duration);
 
   /** Waits for a signal, see {@link Tasks#signal}, and returns its value. */
   byte[] signal(String name);
 
   /**
-   * Runs another task and returns its result. The mesh submits that task once, under an id that
-   * follows from this task's id.
+   * Runs another task and returns its result. The mesh submits that task once, under an id that is
+   * derived from this task's id.
    *
    * @throws TasksException if the other task ends without a result
    */
   byte[] run(Task task) throws InterruptedException;
 
   /**
-   * Lets a handler tell tasks that began before a change of its steps from later ones. Returns
-   * false if an earlier run has finished a step beyond this point without asking for this version,
-   * and otherwise true. The answer is the same in all later runs of the task.
+   * Lets a handler distinguish old tasks from new ones after its steps were changed. Returns false
+   * if an earlier run has finished a step beyond this point without asking for this version, and
+   * otherwise true. The answer is the same in all later runs of the task.
    *
-   * <p>Without such a question, a run fails as soon as it begins a new step and has left out one
-   * that an earlier run has finished. Keep the question until all tasks that have got an answer
-   * have ended.
+   * <p>Without this call, a run fails if it begins a new step after skipping a step that an earlier
+   * run has finished. Keep the call in the handler as long as any task that has made it is still
+   * open.
    */
   boolean version(String name);
 }

@@ -47,7 +47,7 @@ public record Task(
    */
   private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
-  /** The end of the id of the task that calls the URL of another one. */
+  /** The id suffix of a notification task, which calls the {@code notifyUrl} of another task. */
   public static final String NOTIFY_SUFFIX = ":notify";
 
   private static final int MAX_ID_LENGTH = 200;

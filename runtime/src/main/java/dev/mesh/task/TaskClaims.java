@@ -25,7 +25,8 @@ public interface TaskClaims {
   /**
    * Renews the session under which a task is held, and returns the task.
    *
-   * @param progress a note for people who look at the task; empty to keep the one before
+   * @param progress a human-readable note that is shown with the task; empty to keep the previous
+   *     note
    */
   CompletionStage<TaskView> renew(String id, long token, Optional<String> progress);
 
@@ -45,8 +46,8 @@ public interface TaskClaims {
    * @param max the maximum number of tasks to get, 1 to {@value #MAX_TASKS}
    * @param maxWait how long to wait for a task
    * @param lease the time-out of the session that the mesh opens for this claim: 1 second to 1 hour
-   * @param session a session of the program that holds the tasks instead; {@code lease} then has no
-   *     effect
+   * @param session an existing session under which the program holds the tasks; {@code lease} then
+   *     has no effect
    */
   record Claim(
       String worker,

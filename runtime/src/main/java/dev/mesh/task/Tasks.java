@@ -101,8 +101,9 @@ public interface Tasks {
 
   /**
    * Sends a signal to a task, whose handler gets it by {@link DurableSteps#signal}, now or later.
-   * Returns the task's state. The first value of a name counts: the stage fails with {@code
-   * CONFLICT} if an open task has another one, or if the task has ended without the signal.
+   * Returns the task's state. Only the first value sent under a name counts: the stage fails with
+   * {@code CONFLICT} if an open task already has a different value, or if the task has ended
+   * without the signal.
    */
   CompletionStage<TaskView> signal(String id, String name, byte[] value);
 

@@ -15,7 +15,7 @@ final class ActorKeys {
 
   private ActorKeys() {}
 
-  /** Returns the key of a value that an actor has only once. */
+  /** Returns the key of an unnumbered value: there is one per actor and kind. */
   static byte[] of(byte kind, String id) {
     return begin(kind, id, 0).array();
   }

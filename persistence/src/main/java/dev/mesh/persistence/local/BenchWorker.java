@@ -47,7 +47,7 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
   private final ActorRef<Command> self;
   private final List<byte[]> events;
   private final CompletableFuture<ActorRef<Command>> recovered;
-  private Start start; // null until it arrives
+  private Start start; // null until the Start command arrives
   private long writes;
   private long[] latencies = new long[1024];
 

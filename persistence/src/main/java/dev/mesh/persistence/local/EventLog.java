@@ -32,8 +32,8 @@ public final class EventLog {
    *
    * @param first sequence number of the first event
    * @param last sequence number of the last event
-   * @param records the events; none if they were rejected: their numbers are then used without an
-   *     event
+   * @param records the events; empty if they were rejected, which still uses up their sequence
+   *     numbers
    */
   record Run(long first, long last, List<byte[]> records) {}
 
@@ -145,7 +145,7 @@ public final class EventLog {
         });
   }
 
-  /** Deletes all events up to {@code number}. Their numbers stay used. */
+  /** Deletes all events up to {@code number}. Their sequence numbers are not reused. */
   CompletionStage<Void> deleteTo(String id, long number) {
     Batch batch =
         new Batch()

@@ -137,9 +137,9 @@ public final class GroupStore {
   /**
    * Begins to install a snapshot from another peer.
    *
-   * @param afterSwitch is called by {@link SnapshotWriter#finish}, on its thread, with the stage
-   *     that completes when the snapshot has become the group's state. It returns the stage that
-   *     completes when the machine has read the new state.
+   * @param afterSwitch a function that {@link SnapshotWriter#finish} calls synchronously. The
+   *     argument is a stage that completes when the snapshot has become the group's state. The
+   *     result is a stage that completes when the machine has read the new state.
    */
   public SnapshotWriter beginInstall(UnaryOperator<CompletionStage<Long>> afterSwitch) {
     return new SnapshotWriter(stage(), format, afterSwitch);

@@ -17,7 +17,7 @@ import java.util.function.BiFunction;
  * Because the table is replicated, its bounds are constants.
  */
 final class SessionPart implements MachinePart {
-  /** The maximum number of sessions. One more replaces the least recently used session. */
+  /** The maximum number of sessions. Opening another one evicts the least recently used session. */
   static final int MAX_SESSIONS = 1024;
 
   /** The maximum number of answers that a session keeps, and of commands that a client has open. */

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  * No call blocks.
  */
 public final class SessionedLog implements ReplicatedLog {
-  /** The maximum number of commands from the oldest open one to the newest. */
+  /** The size of the window of sequence numbers, which begins at the oldest unanswered command. */
   private static final int WINDOW = SessionPart.MAX_ANSWERS;
 
   private final Supplier<ReplicatedLog> log;

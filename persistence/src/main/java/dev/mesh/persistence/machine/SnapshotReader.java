@@ -132,7 +132,7 @@ public final class SnapshotReader implements AutoCloseable {
     return at[0];
   }
 
-  @SuppressWarnings("ByteBufferBackingArray") // read() has allocated it: it starts at 0
+  @SuppressWarnings("ByteBufferBackingArray") // read() allocates the buffer, so its offset is 0
   private static Bytes seal(ByteBuffer out) {
     Bytes chunk = Bytes.wrap(out.array(), 0, out.position());
     out.putInt(0, SnapshotStream.checksum(chunk));

@@ -133,7 +133,7 @@ public final class SnapshotWriter {
     return true;
   }
 
-  /** Reads a length and that many bytes. Returns null if the buffer ends before. */
+  /** Reads a length and that many bytes. Returns null if the buffer has too few bytes. */
   private static byte[] readBlock(ByteBuffer in) {
     if (in.remaining() < Integer.BYTES || in.getInt(in.position()) == SnapshotStream.END) {
       return null;

@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 
-/** Appends to one group's log, and drops its front after a compaction. */
+/** Appends to one group's log, and truncates its prefix after a compaction. */
 final class GroupLog implements LogWriter {
   /** A batch on disk. {@code lastIndex} is the index of the last entry in it; 0 if it has none. */
   private record StoredBatch(long number, long lastIndex) {}

@@ -138,8 +138,9 @@ public final class HeldReplicas {
 
   /**
    * Adds to {@code batch} the deletion of the records of erased replicas, so that their groups can
-   * be founded here again. Only for a mesh that continues without lost peers: it founds groups
-   * again that have lost all replicas, and the promises of those replicas no longer count.
+   * be founded here again. Use this only when the mesh gives up its lost peers. Groups that have
+   * lost all replicas are then founded again, and the votes and acknowledgements of the old
+   * replicas no longer count.
    */
   public static void forgetErased(StoreReader store, Batch batch) {
     read(store).erased().forEach(group -> batch.delete(Keyspace.META, key(group)));

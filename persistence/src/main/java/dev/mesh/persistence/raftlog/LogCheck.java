@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Checks one group's log in a store that no peer is writing to: first each record by itself, to
- * find all damage and not only the first, then the whole log as a starting peer reads it. Not
- * thread-safe; use it once.
+ * Checks one group's log in a store that no peer is writing to. The first pass checks each record
+ * separately, to find every damaged one. The second pass replays the whole log, as a peer does at
+ * startup. Not thread-safe; use it once.
  */
 public final class LogCheck {
   private final StoreReader store;
@@ -79,7 +79,10 @@ public final class LogCheck {
     return true;
   }
 
-  /** Folds the log. Ignores a failure if the first check has already reported problems. */
+  /**
+   * Replays the log into {@code fold}. Ignores a failure if the first pass has already reported
+   * problems.
+   */
   private void fold(Recovery fold) {
     try {
       LogFrames.Head head = frames.readHead(store);

@@ -81,7 +81,7 @@ final class LogFrames {
   }
 
   /**
-   * The state of a log's front.
+   * Where a log begins after its last compaction.
    *
    * @param first the first batch that was kept
    * @param mark index of the compaction point: earlier entries are not needed

@@ -167,7 +167,9 @@ public final class LogInspector implements AutoCloseable {
       }
     }
 
-    /** Returns the machine's applied index. Compares it with the log if that is whole. */
+    /**
+     * Returns the machine's applied index. If the log is intact, checks the index against the log.
+     */
     private OptionalLong appliedIndex(boolean logIsWhole) {
       try {
         StoredState machine = StoredState.read(store, group);
@@ -181,7 +183,9 @@ public final class LogInspector implements AutoCloseable {
       }
     }
 
-    /** Compares as the runtime does when it starts the replica. */
+    /**
+     * Checks the machine's state against the log, as the runtime does when it starts the replica.
+     */
     private void compare(StoredState machine) {
       try {
         recovery.recovered(

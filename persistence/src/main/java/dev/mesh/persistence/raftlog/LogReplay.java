@@ -25,7 +25,7 @@ final class LogReplay {
   private final Consumer<LogRecord> fold;
   private long expected;
 
-  /** Whether records before the mark are still being skipped. */
+  /** Whether records before the compaction point are still being skipped. */
   private boolean atFront;
 
   LogReplay(
@@ -68,8 +68,8 @@ final class LogReplay {
   }
 
   /**
-   * Passes a record on, unless it comes before the mark. Only whole batches are dropped, so the
-   * first one may begin with such records.
+   * Passes a record on, unless it comes before the compaction point. Only whole batches are
+   * dropped, so the first remaining batch may begin with such records.
    */
   private void passOn(LogRecord record) {
     if (atFront) {

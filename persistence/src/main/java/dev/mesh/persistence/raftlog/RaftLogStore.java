@@ -14,9 +14,9 @@ import java.util.function.Consumer;
  * records in the store, and a log is recovered by folding its records. Batches are written straight
  * to the store, not through a persistent actor, so that a group can have many writes under way.
  *
- * <p>The front of a log is dropped once the record of the compaction or of the installed snapshot
- * is synced ({@link LogRecord} says what may be dropped). Thread-safe. The {@link LogWriter} of a
- * group is not, and must be the only one.
+ * <p>The prefix of a log is dropped once the record of the compaction or of the installed snapshot
+ * is synced ({@link LogRecord} says what may be dropped). Thread-safe. A {@link LogWriter} is not
+ * thread-safe, and each group must have only one.
  */
 public final class RaftLogStore {
   private final Store store;

@@ -5,8 +5,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The rejected events at the end of each persistent actor's events. Pekko has given them sequence
- * numbers, so the next write of the same actor incarnation fills these numbers with placeholders.
+ * For each persistent actor, the events that were rejected after its last stored event. Pekko has
+ * given these events sequence numbers, so the next write of the same actor incarnation fills these
+ * numbers with placeholders.
  *
  * <p>Beyond the capacity the oldest range is dropped. The next write of that actor then fails
  * because of the gap, and the actor recovers. Used by the journal's actor.

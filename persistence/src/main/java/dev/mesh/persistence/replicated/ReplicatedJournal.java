@@ -151,7 +151,7 @@ public final class ReplicatedJournal extends AsyncWriteJournal {
       this.callback = callback;
     }
 
-    /** Reads the next page. Only the first page may skip events, because those were deleted. */
+    /** Reads the next page. Only the first page may skip deleted events. */
     CompletionStage<Void> from(long seqNr, boolean first) {
       if (left == 0 || seqNr > toSeqNr) {
         return CompletableFuture.completedStage(null);

@@ -153,7 +153,7 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
 
   @Override
   @SuppressWarnings(
-      "ReferenceEquality") // an equal object comes from an actor that wants a deletion
+      "ReferenceEquality") // an equal but distinct object is an actor's own request to delete
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
     if (metadata == failedSave) {
       // The failed save left nothing visible, but an older snapshot may have the same number.

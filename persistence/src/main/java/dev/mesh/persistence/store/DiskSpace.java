@@ -40,7 +40,7 @@ final class DiskSpace {
   private Optional<String> lowReason = Optional.empty();
   private long checkedNanos = System.nanoTime() - CHECK_NANOS;
 
-  /** Found at the first check, because that reads the list of all mounts. */
+  /** Looked up once, at the first check, because the lookup reads the list of all mounts. */
   private Optional<FileStore> disk = Optional.empty();
 
   // Used by the writer alone.

@@ -108,7 +108,10 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Schedules a write of the queue. The store's own thread replaces an executor that has ended. */
+  /**
+   * Schedules a write of the queue. Falls back to the store's own thread if the executor has shut
+   * down.
+   */
   private void schedule() {
     try {
       preferred.execute(this::writeOnce);
@@ -165,7 +168,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Writes what is queued. Returns false if the disk is full and all of it must wait. */
+  /** Writes what is queued. Returns false if the disk is full and the writes must wait. */
   private boolean writeQueued() {
     writing.lock();
     try {

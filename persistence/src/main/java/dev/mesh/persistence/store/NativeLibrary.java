@@ -10,7 +10,7 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.util.Environment;
 
 /**
- * RocksDB's native code, which must be a file to be loaded. By default RocksDB unpacks it to the
+ * RocksDB's native code, which can only be loaded from a file. By default RocksDB unpacks it to the
  * folder for temporary files, where it remains if the process is killed.
  */
 final class NativeLibrary {
@@ -45,7 +45,8 @@ final class NativeLibrary {
   }
 
   /**
-   * Returns the possible file names: on some systems RocksDB also tries one for another C library.
+   * Returns the possible file names: on some systems RocksDB also tries a fallback build for
+   * another C library.
    */
   private static List<String> unpacked() {
     return Stream.of(

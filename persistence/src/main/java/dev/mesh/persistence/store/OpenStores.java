@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * The open stores of this process, one for each folder. Two actor systems, one of which replaces
- * the other, share a store. Thread-safe.
+ * The open stores of this process, one for each folder. When one actor system replaces another,
+ * both share the same store. Thread-safe.
  */
 public final class OpenStores {
   private static final Map<Path, Shared> OPEN = new HashMap<>();

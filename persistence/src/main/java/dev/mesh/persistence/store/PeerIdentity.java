@@ -40,7 +40,8 @@ public final class PeerIdentity {
   }
 
   /**
-   * Checks that the folder belongs to {@code expected}, and assigns a new folder to it.
+   * Checks that the folder belongs to {@code expected}. If the folder has no owner yet, stores
+   * {@code expected} as its owner.
    *
    * @throws StoreException if the folder belongs to another peer
    */

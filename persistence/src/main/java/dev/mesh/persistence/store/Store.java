@@ -167,7 +167,7 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Returns whether the store has a record of its format, which only a new one lacks.
+   * Returns whether the store has a record of its format. Only a new store lacks that record.
    *
    * @throws StoreException if the format is not this program's
    */
@@ -187,8 +187,8 @@ public final class Store implements StoreReader, AutoCloseable {
 
   /**
    * Queues a batch. The stage fails with {@link StoreException} if the write fails: its outcome is
-   * then unknown, and the store refuses further writes. A long queue refuses no write: callers that
-   * can postpone work check {@link #busyReason} or {@link #whenRoom} first.
+   * then unknown, and the store refuses further writes. A write is never refused because the queue
+   * is long: callers that can postpone work check {@link #busyReason} or {@link #whenRoom} first.
    */
   public CompletionStage<Void> write(Batch batch, Durability durability) {
     CompletableFuture<Void> written = new CompletableFuture<>();

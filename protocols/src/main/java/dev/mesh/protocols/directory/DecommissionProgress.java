@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tells a peer that leaves the mesh whether waiting still helps. A leaving peer waits until other
- * peers have taken over its replicas. That never happens if too many of the others have failed;
- * then the peer stops without having left.
+ * Tells a leaving peer whether waiting still helps. A leaving peer waits until other peers have
+ * taken over its replicas. That never happens if too many of the others have failed; then the peer
+ * stops without having left.
  *
  * <p>The answer agrees with what {@link ReplicaPlan} will do, provided that no peer joins, fails or
  * returns in the meantime.

@@ -79,7 +79,7 @@ public record Directory(
   /** The name of the group that keeps the tasks. Applications cannot use it. */
   public static final String LEDGER = "$tasks";
 
-  /** Returns the group that keeps the tasks. It follows those that share the slices. */
+  /** Returns the group that keeps the tasks. Its number comes after the sliced groups. */
   public GroupId ledger() {
     return new GroupId(slicedGroups + 1);
   }
@@ -171,7 +171,8 @@ public record Directory(
   /**
    * Reads the result of {@link #toBytes}.
    *
-   * @throws dev.mesh.protocols.BinaryReader.MalformedException if the bytes are no directory
+   * @throws dev.mesh.protocols.BinaryReader.MalformedException if the bytes are not a valid
+   *     directory
    */
   public static Directory fromBytes(Bytes bytes) {
     return DirectoryCodec.read(bytes);

@@ -84,8 +84,8 @@ public final class ReplicaPlan {
   }
 
   /**
-   * Returns the peers that should hold {@code group}; the first one should lead it. Lost peers fill
-   * the places for which there are not enough others, current voters first.
+   * Returns the peers that should hold {@code group}; the first one should lead it. If there are
+   * too few other peers, lost peers fill the remaining places, current voters first.
    */
   public List<PeerId> targetReplicas(GroupId group) {
     int count = ReplicaPlacement.replicationFactor(ring.peers().size() + lostRing.peers().size());
@@ -186,7 +186,7 @@ public final class ReplicaPlan {
 
   /**
    * Promotes a learner that has caught up. If there is a lost voter, it is removed first: with both
-   * of them, the group would need one more reachable voter for its majority.
+   * the lost voter and the new one, the group would need one more reachable voter for its majority.
    */
   private Optional<ReplicaStep> finishCopy(GroupStatus status, List<PeerId> target) {
     Membership members = status.members();

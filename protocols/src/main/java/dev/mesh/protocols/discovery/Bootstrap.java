@@ -64,11 +64,12 @@ public final class Bootstrap {
     /** Send the new announcement of this peer to all contacts now. */
     record Announce(Announcement announcement) implements Effect {}
 
-    /** Log a warning. Comes once for each message. */
+    /** Log a warning. Emitted once for each message. */
     record Warn(String message) implements Effect {}
 
     /**
-     * Log an error: this peer cannot continue until a person helps. Comes once for each message.
+     * Log an error: this peer cannot continue until an operator helps. Emitted once for each
+     * message.
      */
     record Stuck(String message) implements Effect {}
   }
@@ -171,7 +172,7 @@ public final class Bootstrap {
         meshStored ? mesh : Optional.empty());
   }
 
-  /** Returns what this peer waits for, or which mesh it belongs to, for people. */
+  /** Returns a human-readable status: what this peer waits for, or which mesh it belongs to. */
   public String status() {
     if (meshStored) {
       return "belongs to mesh " + mesh.orElseThrow().id();
@@ -296,9 +297,9 @@ public final class Bootstrap {
 
   /**
    * Returns the set to found a mesh with: the lowest set that includes this peer and to which other
-   * peers have already promised themselves, or else the lowest free peers. Empty if too few peers
-   * are free, if other peers are completing a set without this one, or if this peer has lost an
-   * earlier promise.
+   * peers have already promised themselves, or else the free peers (those without a promise) with
+   * the lowest ids. Empty if too few peers are free, if other peers are completing a set that
+   * excludes this peer, or if this peer has lost an earlier promise.
    */
   private Optional<FoundingSet> chooseCandidate() {
     if (expect == 0 || hasLostPromise) {

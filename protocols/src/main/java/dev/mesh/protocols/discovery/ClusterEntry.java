@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Brings a peer into the cluster of its mesh, and never forms a second cluster beside a living one.
- * {@link Discovery} updates what this class knows, then calls {@link #decide}.
+ * Brings a peer into the cluster of its mesh, and never forms a second cluster while one is
+ * running. {@link Discovery} updates what this class knows, then calls {@link #decide}.
  *
  * <ul>
  *   <li><b>Wait</b>: a peer stays outside while it is not on the majority side ({@link
@@ -27,8 +27,8 @@ import java.util.TreeSet;
  *       majority side. A peer forms the cluster when a majority has voted for it. A peer that
  *       changes its vote abstains first, until other peers no longer count the old vote. By then it
  *       has heard of any cluster that was formed with the old vote.
- *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better one
- *       lives without this peer, the actor system is replaced. The new one joins the better
+ *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better cluster
+ *       exists without this peer, the actor system is replaced. The new system joins the better
  *       cluster.
  * </ul>
  */
@@ -79,7 +79,7 @@ final class ClusterEntry {
     registry = new TreeSet<>(latest);
   }
 
-  /** Returns what this peer waits for, or does, for people. */
+  /** Returns a human-readable status: what this peer is doing or waiting for. */
   String status() {
     return status;
   }
@@ -97,9 +97,9 @@ final class ClusterEntry {
   }
 
   /**
-   * Returns the reachable registered peers in this peer's cluster, this one included. Leaves out a
-   * peer whose last message says that this peer is not in its cluster: the member here is then an
-   * earlier run of that peer.
+   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits a
+   * sender whose last hello says that the sender's cluster excludes this peer: the member in the
+   * local view is then an earlier run of that sender.
    */
   private List<PeerId> clusterMates() {
     Set<PeerId> mates = new HashSet<>(cluster.reachable());

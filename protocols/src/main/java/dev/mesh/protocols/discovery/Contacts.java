@@ -38,7 +38,8 @@ final class Contacts {
   /**
    * Adds or updates a contact.
    *
-   * @param protectedPeers the peers whose contacts must not be dropped for this one
+   * @param protectedPeers the peers whose contacts must not be dropped to make room for {@code
+   *     contact}
    * @return whether the contact was added: it is new, or its peer has restarted
    */
   boolean add(Contact contact, Collection<PeerId> protectedPeers) {

@@ -59,7 +59,7 @@ public final class Discovery {
      */
     record RegistryChanged(Set<PeerId> peers) implements Input {}
 
-    /** The actor system at {@code address} has removed this one and no longer talks to it. */
+    /** The actor system at {@code address} has removed and quarantined the local actor system. */
     record QuarantinedBy(String address) implements Input {}
   }
 
@@ -88,7 +88,7 @@ public final class Discovery {
 
     /**
      * Remember this generation of the mesh and replace the actor system. The other peers have
-     * removed lost peers from the mesh, and this one still belongs to it.
+     * removed lost peers from the mesh, and this peer is still a member.
      */
     record FollowGeneration(FoundedMesh mesh) implements Effect {}
 
@@ -163,14 +163,14 @@ public final class Discovery {
 
   /**
    * Returns whether ticks may come rarely: this peer is settled, and has learned of no new contact
-   * for one contact time-out. Unsettled peers can do without its ticks, because they ask for
-   * answers.
+   * for one contact time-out. Unsettled peers do not depend on this peer's ticks, because they ask
+   * for answers.
    */
   public boolean isQuiet() {
     return entry.isSettled() && tickedAtMillis - newsAtMillis >= settings.contactTimeoutMillis();
   }
 
-  /** Returns what this peer waits for before it is in the cluster, for people. */
+  /** Returns a human-readable status: what this peer waits for before it enters the cluster. */
   public String status() {
     return entry.status();
   }
@@ -258,8 +258,8 @@ public final class Discovery {
 
   /**
    * Decides between this peer's generation of the mesh and the sender's. A settled peer keeps its
-   * own. Any other peer also forgets the peers that the sender has forgotten, and stops if it is
-   * one of them itself.
+   * own. An unsettled peer forgets the same peers as the sender, or stops if the sender has
+   * forgotten it.
    */
   private void compareGenerations(Hello hello) {
     FoundedMesh own = announcement.mesh().orElseThrow();

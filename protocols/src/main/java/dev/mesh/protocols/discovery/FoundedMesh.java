@@ -29,7 +29,7 @@ public record FoundedMesh(MeshId id, FoundingSet founders, List<PeerId> forgotte
     }
   }
 
-  /** Returns the first generation of the mesh that {@code founders} found. */
+  /** Returns the first generation of the mesh founded by {@code founders}. */
   public static FoundedMesh by(FoundingSet founders) {
     return new FoundedMesh(MeshId.of(founders.members()), founders, List.of());
   }

@@ -7,8 +7,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The peers that found a mesh together, or want to. Sets are compared member by member, from the
- * lowest, so that all peers sort them in the same order.
+ * The actual or proposed founders of a mesh. Sets are compared member by member, from the lowest,
+ * so that all peers sort them in the same order.
  *
  * @param members at least one, sorted, without duplicates
  */

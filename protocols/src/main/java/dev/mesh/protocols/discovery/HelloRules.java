@@ -13,7 +13,7 @@ final class HelloRules {
   }
 
   /**
-   * Returns why the sender of {@code hello} is refused, for people; empty if it is welcome.
+   * Returns a human-readable reason to refuse {@code hello}; empty if its sender is accepted.
    *
    * @param ownMesh the mesh of this peer, if it belongs to one
    */

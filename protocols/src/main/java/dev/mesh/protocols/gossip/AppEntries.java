@@ -26,10 +26,9 @@ import java.util.TreeSet;
  *       break, because by then all of them have compared their states.
  * </ol>
  *
- * <p>So {@code tombstoneMillis} must be several times longer than it takes until an update has
- * reached all peers, and until a failure is noticed. The clocks of any two peers must differ by
- * less than {@code tombstoneMillis}. Tombstones and graves count towards {@link
- * EntryLimits#maxEntries}.
+ * <p>So {@code tombstoneMillis} must be several times longer than both the time to spread an update
+ * to all peers and the time to detect a failure. The clocks of any two peers must differ by less
+ * than {@code tombstoneMillis}. Tombstones and graves count towards {@link EntryLimits#maxEntries}.
  */
 final class AppEntries {
   private final PeerId self;
@@ -83,7 +82,10 @@ final class AppEntries {
     return new AppEntry(key, new Stamp(new Version(0, Math.max(nowMillis, seen + 1)), self), value);
   }
 
-  /** Takes an entry if it is newer than the held one and there is room. Returns whether it did. */
+  /**
+   * Stores an entry if it is newer than the local version and there is room. Returns whether the
+   * entry was stored.
+   */
   boolean merge(AppEntry entry, long nowMillis) {
     Optional<AppEntry> held = find(entry.key());
     boolean isNewer = held.isEmpty() || entry.stamp().isNewerThan(held.get().stamp());

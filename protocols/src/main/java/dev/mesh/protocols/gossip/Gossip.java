@@ -19,8 +19,8 @@ import java.util.Set;
  *   <li><b>Rumours</b> (§1.4) are fast. A peer sends what is new to a few random peers. It repeats
  *       each rumour a number of times that grows with log(peers) (SWIM, Das et al. 2002, §4.1).
  *   <li><b>Anti-entropy</b> (§1.3) is complete. Two peers compare their states by hash trees and
- *       exchange what differs, so that an update that the rumours missed arrives too. A peer that
- *       has not heard anything new for a while does so less often.
+ *       exchange what differs, which delivers any updates that the rumours missed. A peer that has
+ *       not heard anything new for a while compares less often.
  * </ul>
  *
  * <p>The newest version of an item wins at every peer, so two halves of a partition merge when it
@@ -173,7 +173,7 @@ public final class Gossip {
       partners.updateRegistered(it.peers());
     } else if (input instanceof Input.Unreachable it) {
       if (partners.updateUnreachable(it.peers())) {
-        newsRound = round; // they may have missed something
+        newsRound = round; // peers that were unreachable may have missed updates
       }
     } else if (input instanceof Input.Distrusted it) {
       partners.updateDistrusted(it.peers());

@@ -97,7 +97,7 @@ final class GossipValidation {
         .or(() -> limits.sizeFault(entry.key(), entry.value()));
   }
 
-  /** Returns whether the writer's clock is further ahead than clocks may differ. */
+  /** Returns whether the writer's clock is ahead by more than the allowed clock skew. */
   static boolean isFromFuture(AppEntry entry, EntryLimits limits, long nowMillis) {
     return entry.ageMillis(nowMillis) < -limits.tombstoneMillis();
   }

@@ -28,8 +28,8 @@ final class OwnFacts {
   }
 
   /**
-   * Continues after a version that other peers hold. A core that was restarted within one life of
-   * the process needs this: otherwise its facts would look old.
+   * Advances the version counter to a version that other peers hold. A core that was restarted
+   * within one life of the process needs this: otherwise its facts would look old.
    *
    * @return whether the counter was behind
    */

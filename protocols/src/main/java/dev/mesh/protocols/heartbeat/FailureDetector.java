@@ -21,7 +21,8 @@ import java.util.TreeSet;
  *       because that decides who may write ({@link dev.mesh.protocols.partition.PartitionJudge}).
  *   <li><b>The peer is suspected</b> after the time-out. The observer asks the others, and declares
  *       the peer failed when a majority of its observers agrees. The accused refutes by raising its
- *       incarnation. If a peer starts again, its earlier life has failed.
+ *       incarnation. If a peer restarts, its earlier life (the previous run of its process) counts
+ *       as failed.
  * </ul>
  *
  * <p>Where a rule is: which peers observe which in {@link ObserverRings}; who confirms a failure in

@@ -44,7 +44,9 @@ final class FailureQuorum {
     rings = latest;
   }
 
-  /** Returns whether this peer finds another one silent; it waits longer if it is slow itself. */
+  /**
+   * Returns whether {@code peer} has been silent for the time-out, extended by {@link LocalHealth}.
+   */
   boolean isSilent(ObservedPeer peer, long nowNanos) {
     return peer.silenceNanos(nowNanos) >= timeoutNanos * (1 + localHealth.score());
   }

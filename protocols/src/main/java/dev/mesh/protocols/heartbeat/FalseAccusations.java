@@ -18,8 +18,8 @@ import java.util.TreeMap;
  *
  * <ul>
  *   <li><b>Which accusations count</b>: those that this peer has received from the accuser itself,
- *       because any peer could claim that another one made them. The accuser must be a peer that
- *       this one observes, because this peer would see only the bad conduct of others.
+ *       because any peer could claim that another one made them. This peer must also observe the
+ *       accuser; otherwise it would see only the accuser's bad behaviour and never the good.
  *   <li><b>How often</b>: false accusations of the same peer count once, until {@link #MEMORY}
  *       time-outs have passed without another. A bad link makes an honest observer repeat them.
  *   <li><b>Accusing most</b>: if a peer has falsely accused most of the peers that it observes, the
@@ -93,7 +93,8 @@ final class FalseAccusations {
    * Remembers an accusation that {@code sender} has sent to this peer. Ignores what the sender only
    * passes on.
    *
-   * @param isShared whether this peer has found the same itself; a refutation then proves nothing
+   * @param isShared whether this peer also finds the accused silent; a refutation then proves
+   *     nothing
    */
   void add(PeerId sender, HealthUpdate update, boolean isShared) {
     if (update.health() == Health.UP || !update.by().equals(sender)) {

@@ -17,9 +17,9 @@ import java.util.TreeMap;
  * pongs, those that were sent least often first (SWIM, Das et al. 2002, §4.1). This peer sends each
  * update {@link HeartbeatSettings#retransmissions} times.
  *
- * <p>Each message also repeats one current accusation, in turn, for peers that have missed it. An
- * accused peer gets the accusation of itself first (the buddy system of Lifeguard, Dadgar et al.
- * 2017, §IV.C).
+ * <p>Each message also repeats one current accusation, in turn, for peers that have missed it. A
+ * message to an accused peer carries the accusation against that peer first (the buddy system of
+ * Lifeguard, Dadgar et al. 2017, §IV.C).
  *
  * <p>Holds at most one update for each peer of the mesh.
  */

@@ -18,7 +18,7 @@ public record HeartbeatSettings(Duration interval, Duration timeout) {
   /** The highest score of {@link LocalHealth}, as in Lifeguard (Dadgar et al. 2017, §V.A). */
   static final int MAX_LOCAL_HEALTH = 8;
 
-  /** Each peer repeats an update this many times log2(peers + 1) times. */
+  /** Each peer repeats an update {@code RETRANSMIT_FACTOR * log2(peers + 1)} times. */
   static final int RETRANSMIT_FACTOR = 4;
 
   /** The number of ticks in an interval. */

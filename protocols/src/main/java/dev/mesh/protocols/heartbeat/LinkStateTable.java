@@ -68,7 +68,7 @@ final class LinkStateTable {
     PeerId peer = report.peer();
     LinkReport known = latest.get(peer);
     if (peer.equals(self) && known != null && report.overrides(known) && report.life() == life) {
-      // An earlier detector of this life has sent it, so the reports of this one must count on.
+      // An earlier detector in this life sent the report, so continue numbering after it.
       put(new LinkReport(self, life, report.number() + 1, known.unheard(), known.writable()));
       return;
     }

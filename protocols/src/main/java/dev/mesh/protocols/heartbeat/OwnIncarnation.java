@@ -24,7 +24,7 @@ final class OwnIncarnation {
     return update.health() != Health.UP && update.incarnation().life() == current.life();
   }
 
-  /** Refutes the accusation and returns true, or returns false if that has happened before. */
+  /** Refutes the accusation and returns true, or returns false if it was already refuted. */
   boolean refute(HealthUpdate accusation) {
     boolean isNew = accusation.incarnation().compareTo(current) >= 0;
     if (isNew) {

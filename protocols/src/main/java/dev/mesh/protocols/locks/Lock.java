@@ -39,7 +39,7 @@ final class Lock {
   /**
    * Returns the claim of a request.
    *
-   * @param any whether another claim of the session will do
+   * @param any whether any claim of the session matches, whatever its request number
    */
   Optional<Claim> find(String session, long request, boolean any) {
     Predicate<Claim> isWanted =

@@ -8,7 +8,7 @@ import dev.mesh.protocols.Bytes;
  * The answer to a {@link LockCommand} or to a question about a request.
  *
  * @param token the fencing token of a granted lock; 0 in other answers
- * @param why the reason for a refusal, for people
+ * @param why the human-readable reason for a refusal
  */
 public record LockAnswer(Outcome outcome, long token, String why) {
   /** The outcome of a command. The order is part of the binary form. */

@@ -16,7 +16,7 @@ public sealed interface LockCommand {
   /**
    * Opens a session.
    *
-   * @param owner a name for people, such as that of a peer
+   * @param owner a human-readable name, such as that of a peer
    * @param timeoutMillis the session ends when it was not renewed for this long
    */
   record Open(String session, String owner, long timeoutMillis) implements LockCommand {}
@@ -40,7 +40,7 @@ public sealed interface LockCommand {
    * @param waits whether to wait for the lock if others hold it
    * @param joins whether the request takes over an earlier claim of the session, if there is one.
    *     Otherwise the session competes with itself
-   * @param at the time of the request, for people
+   * @param at the time of the request, for display
    */
   record Acquire(
       String session,
@@ -53,20 +53,21 @@ public sealed interface LockCommand {
       implements LockCommand {}
 
   /**
-   * Takes a request back. The answer is the grant if the request has the lock already.
+   * Withdraws a request. The answer is the grant if the request has the lock already.
    *
    * @param joins as in {@link Acquire}
    */
   record StopWaiting(String session, String lock, long request, boolean joins)
       implements LockCommand {}
 
-  /** Takes a request back whose outcome is unknown, and releases the lock if it was granted. */
+  /** Withdraws a request whose outcome is unknown, and releases the lock if it was granted. */
   record Cancel(String session, String lock, long request) implements LockCommand {}
 
   /**
    * Releases a lock.
    *
-   * @param token the token of the grant; 0 for all that the session holds of the lock or waits for
+   * @param token the token of the grant; 0 for all of the session's claims on this lock, granted or
+   *     waiting
    */
   record Release(String session, String lock, long token) implements LockCommand {}
 
@@ -106,7 +107,7 @@ public sealed interface LockCommand {
   /**
    * Reads a command.
    *
-   * @throws MalformedException if the bytes are none
+   * @throws MalformedException if the bytes are not a valid command
    */
   static LockCommand fromBytes(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);

@@ -206,7 +206,7 @@ public final class LockTable {
   // ---- questions
 
   /**
-   * Returns what has become of a request.
+   * Returns the current state of a request.
    *
    * @param joins whether any claim of the session counts, as in {@link LockCommand.Acquire}
    */

@@ -10,8 +10,8 @@ import java.util.Optional;
 /**
  * Finds the sessions that were not renewed in time. Every peer with a replica of the {@link
  * LockTable} keeps this record, and the group's leader acts on it. A new leader may have seen a
- * renewal later than the old one, and never earlier than its owner has sent it, so no session ends
- * too soon. Thread-safe. Times are milliseconds of a monotonic clock.
+ * renewal later than the old leader did, but never before the session's owner sent the renewal, so
+ * no session ends too soon. Thread-safe. Times are milliseconds of a monotonic clock.
  */
 public final class SessionExpiry {
   /** The usual time between two calls of {@link #overdue}. */
@@ -34,7 +34,10 @@ public final class SessionExpiry {
     }
   }
 
-  /** Begins again with the sessions of a table that this replica has read from a snapshot. */
+  /**
+   * Restarts the time-outs of all sessions, using a table that this replica has read from a
+   * snapshot.
+   */
   public synchronized void replaced(LockTable table, long now) {
     sessions.clear();
     table.sessions().forEach(session -> seen(session, now));

@@ -1,11 +1,11 @@
 package dev.mesh.protocols.locks;
 
 /**
- * Tells the owner of a session whether the session surely lives. The mesh ends a session when it
- * has received no renewal for the time-out. The owner counts from the moment at which it sent the
- * last renewal that was acknowledged, and stops a tenth of the time-out earlier, because clocks do
- * not run at the same speed. So no other client can get the owner's locks while {@link #isValid}.
- * Thread-safe.
+ * Tells the owner of a session whether the session is guaranteed to be alive. The mesh ends a
+ * session when it has received no renewal for the time-out. The owner counts from the moment at
+ * which it sent the last renewal that was acknowledged, and stops a tenth of the time-out earlier,
+ * because clocks do not run at the same speed. So no other client can get the owner's locks while
+ * {@link #isValid}. Thread-safe.
  */
 public final class SessionLease {
   /** The margin for clocks that run at different speeds, as a part of the time-out. */
@@ -53,7 +53,10 @@ public final class SessionLease {
     return remainingMillis(now) > 0;
   }
 
-  /** Returns how long the session surely lives without another renewal; 0 or less if it may not. */
+  /**
+   * Returns how long the session is guaranteed to last without another renewal; 0 or less if it may
+   * have expired.
+   */
   public synchronized long remainingMillis(Moment now) {
     return trustedMillis - renewedAt.millisUntil(now);
   }

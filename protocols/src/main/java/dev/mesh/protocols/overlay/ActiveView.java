@@ -110,9 +110,9 @@ final class ActiveView {
   }
 
   /**
-   * Returns the neighbour that the mesh misses least, of those that {@code mayGo}; none if all of
-   * them are next to this peer on the ring. Distrusted peers go first, then peers of an
-   * over-represented zone, then peers with many neighbours.
+   * Returns the least useful neighbour among those that match {@code mayGo}; none if all of them
+   * are next to this peer on the ring. Distrusted peers go first, then peers of an over-represented
+   * zone, then peers with many neighbours.
    */
   List<Candidate> leastUseful(
       Predicate<Neighbour> mayGo, Set<PeerId> distrusted, RandomSource random) {

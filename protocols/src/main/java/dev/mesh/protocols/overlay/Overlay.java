@@ -26,7 +26,7 @@ import java.util.Set;
  * </ul>
  *
  * <p>Neighbours are mutual: each side sends a {@link Link} in each round. That also shows that the
- * sender is alive, and repairs what a lost message has left one-sided.
+ * sender is alive, and repairs links that became one-sided when a message was lost.
  *
  * <p>Where to find the rules:
  *
@@ -39,7 +39,7 @@ import java.util.Set;
  * <p>Used by one thread at a time. Its memory and the messages of a round are bounded.
  */
 public final class Overlay {
-  /** A peer that declined is left alone for this many to twice as many rounds. */
+  /** A peer that declined is not asked again for one to two times this number of rounds. */
   private static final int BACKOFF_ROUNDS = 3;
 
   /** The inputs of the overlay. */

@@ -181,8 +181,8 @@ public final class PartitionJudge {
   }
 
   /**
-   * Returns whether time alone changes nothing: this peer is on the majority side, which has lost
-   * no member.
+   * Returns whether the judge needs no periodic calls: this peer is on the majority side, which has
+   * lost no member.
    */
   public boolean isSettled() {
     return isOnMajoritySide()
@@ -192,7 +192,7 @@ public final class PartitionJudge {
 
   private void observe(Input input) {
     if (isOnMajoritySide()) {
-      onMajoritySideAtMillis = input.nowMillis(); // it was there until this input
+      onMajoritySideAtMillis = input.nowMillis(); // on the majority side until this input
     }
     boolean registryChanged = !input.registry().equals(latest.registry());
     boolean changed = registryChanged || !input.cluster().equals(latest.cluster());

@@ -6,7 +6,7 @@ package dev.mesh.protocols.partition;
  * @param writable whether the peer may write
  * @param leftOut whether the majority side has gone on without this peer for some time, although
  *     the peer hears a majority
- * @param why the reason for being read-only, for people; empty if writable
+ * @param why the human-readable reason for being read-only; empty if writable
  */
 public record Verdict(boolean writable, boolean leftOut, String why) {
   public static final Verdict WRITABLE = new Verdict(true, false, "");

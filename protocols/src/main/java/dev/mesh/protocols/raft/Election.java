@@ -36,7 +36,7 @@ final class Election {
   /**
    * Starts the election timer after a start of the process. With lease reads, the replica waits as
    * if it had just heard from a leader: it may have done so before a crash, and the leader's lease
-   * relies on it.
+   * relies on this wait.
    */
   void start() {
     if (state.settings.reads().fromLease()) {

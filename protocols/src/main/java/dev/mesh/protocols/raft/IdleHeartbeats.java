@@ -47,8 +47,8 @@ final class IdleHeartbeats {
   }
 
   /**
-   * Sends short heartbeats to all followers, takes the answer to one, or finds that all have
-   * answered.
+   * Handles an input of an idle leader: sends short heartbeats, records a follower's answer, or
+   * restarts the election timer if all followers have answered.
    */
   Optional<List<Effect>> lead(LeaderState leadership, Input input) {
     if (!transfer.isIdle()) {

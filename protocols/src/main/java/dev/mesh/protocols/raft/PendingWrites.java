@@ -162,8 +162,8 @@ final class PendingWrites {
   }
 
   /**
-   * Limits what the writes under way make durable: the log no longer has their entries after {@code
-   * index}.
+   * Caps the persisted index, and the last index of each write in flight, at {@code index}, because
+   * later entries were removed from the log.
    */
   private void capAt(long index) {
     persistedIndex = Math.min(persistedIndex, index);

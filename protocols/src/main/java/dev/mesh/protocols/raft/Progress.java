@@ -28,8 +28,8 @@ final class Progress {
   }
 
   /**
-   * A short heartbeat may follow this many unanswered ones; after more, a full one is sent. An
-   * answer may wait for the next heartbeat in the other direction.
+   * If more short heartbeats than this are unanswered, the leader sends a full heartbeat. An answer
+   * may wait for the next heartbeat in the other direction.
    */
   private static final int MAX_SHORT_UNANSWERED = 1;
 
@@ -147,7 +147,7 @@ final class Progress {
 
   /**
    * Records that entries up to {@code lastIndex} were sent, {@code bytes} in all. If a probe is
-   * lost, the answer to the next heartbeat replaces its answer.
+   * lost, the leader uses the answer to the next heartbeat instead.
    */
   void sent(long lastIndex, long bytes) {
     if (mode == Mode.PROBING) {

@@ -102,8 +102,8 @@ final class RaftState {
   }
 
   /**
-   * Returns whether this replica is a voter. If the voter is an earlier replica of this peer, this
-   * one is not.
+   * Returns whether this replica is a voter. Returns false if the membership names an earlier
+   * incarnation of this peer's replica.
    */
   boolean isVoter() {
     return membership().isVoter(self, incarnation);

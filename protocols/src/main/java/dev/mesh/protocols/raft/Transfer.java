@@ -39,7 +39,7 @@ final class Transfer {
 
   private long heldBytes;
 
-  /** The term in which they were held back. */
+  /** The term in which the proposals were held back. */
   private long heldIn;
 
   Transfer(RaftState state) {

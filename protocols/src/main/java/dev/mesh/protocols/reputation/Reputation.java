@@ -54,8 +54,8 @@ public final class Reputation {
   }
 
   /**
-   * Counts events that this peer has seen at another one. Events at this peer itself are ignored.
-   * If too many peers are known, the one seen longest ago is forgotten.
+   * Records events that this peer has observed about {@code subject}. Events about this peer itself
+   * are ignored. If too many peers are known, the one seen longest ago is forgotten.
    */
   public void observe(long now, PeerId subject, ReputationEvent event, int times) {
     if (subject.equals(self) || times < 1) {

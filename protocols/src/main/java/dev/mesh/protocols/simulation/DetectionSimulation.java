@@ -136,7 +136,10 @@ public final class DetectionSimulation {
     begin(again);
   }
 
-  /** Freezes a peer for some time. It gets the messages of that time when it wakes. */
+  /**
+   * Freezes a peer for some time. Messages that arrive meanwhile are delivered when the peer
+   * resumes.
+   */
   public void freeze(PeerId peer, Duration time) {
     byId.get(peer).freeze(now, now + time.toNanos());
   }

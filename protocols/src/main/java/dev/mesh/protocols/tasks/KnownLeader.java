@@ -26,8 +26,8 @@ public final class KnownLeader {
   }
 
   /**
-   * Learns that a peer leads in a term. Returns whether that is news. The same peer may lead in a
-   * later term: it has then forgotten all that it was told before.
+   * Records the leader of a term, and returns whether the known leader or term has changed. The
+   * same peer may lead in a later term: it has then forgotten all that it was told before.
    */
   public boolean update(PeerId latest, long latestTerm) {
     if (isOutdated(latestTerm) || (latestTerm == term && is(latest))) {

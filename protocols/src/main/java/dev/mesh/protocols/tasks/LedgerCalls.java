@@ -69,8 +69,8 @@ public final class LedgerCalls {
   private final NavigableMap<Long, Call> submissions = new TreeMap<>();
 
   /**
-   * Other calls that are not sent yet. They do not wait for room in the ledger, because open tasks
-   * may need them to end.
+   * Other calls that are not sent yet. They do not wait for room in the ledger, because an open
+   * task may be unable to end without these calls.
    */
   private final NavigableMap<Long, Call> urgent = new TreeMap<>();
 
@@ -140,7 +140,7 @@ public final class LedgerCalls {
     } else if (answer instanceof Answer.Refused it
         && it.reason() == Reason.NO_PREDECESSOR
         && (open.taken || isAfterOpenSubmission(open.call))) {
-      return false; // the task overtook its predecessor: it was accepted since, or is sent again
+      return false; // the task overtook its predecessor, but is accepted by now or will be resent
     } else if (open.untilEnd && !isEnd(answer)) {
       taken(open);
       return false;
@@ -150,7 +150,7 @@ public final class LedgerCalls {
   }
 
   /**
-   * Returns whether a task waits for one that was submitted here before it, and that the ledger has
+   * Returns whether a task has a predecessor that this peer submitted earlier and the ledger has
    * not accepted yet.
    */
   private boolean isAfterOpenSubmission(Call call) {

@@ -155,7 +155,7 @@ public final class Worker {
   public List<AwardId> receive(Orders orders, Predicate<AwardId> withdraw, long now) {
     List<AwardId> stop = new ArrayList<>();
     if (orders.incarnation() != id.incarnation()) {
-      return stop; // for the worker before its restart
+      return stop; // these orders were meant for an earlier incarnation
     } else if (orders.asksForBid()) {
       awardsSeen = 0;
     } else if (orders.awardsSent() > awardsSeen) { // otherwise these awards are late or duplicates

@@ -21,14 +21,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.StreamSupport;
 
 /**
- * Lets one peer of a mesh under load fail, and measures when its tasks run elsewhere. Used by one
- * thread.
+ * Kills or freezes one peer while the mesh is under load, and measures when that peer's tasks run
+ * elsewhere. Used by one thread.
  */
 final class FailoverRun {
   /** The number of long tasks on all peers together. */
   static final int TASKS = 24;
 
-  /** Longer than tasks take to move, so that a frozen peer still runs them when it resumes. */
+  /**
+   * Longer than a failover takes, so that a frozen peer is still running its tasks when it resumes.
+   */
   private static final String TASK_TIME = "PT12S";
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -21,11 +21,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Submits many tasks and follows them to their ends.
+ * Submits many tasks and tracks them until they end.
  *
  * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open at once. The client
  * chooses their ids, so it can safely repeat a submission whose outcome is unknown. Tasks that the
- * mesh cannot accept at the moment are submitted again until the client's patience is over.
+ * mesh cannot accept at the moment are submitted again until the retry time-out ({@code patience})
+ * expires.
  */
 public final class Job {
   /** Receives the outcome of each task, on several threads. */
@@ -82,7 +83,7 @@ public final class Job {
   /** The tasks that were submitted and have not ended. */
   private final Set<String> unfinished = ConcurrentHashMap.newKeySet();
 
-  /** Held during each submission, and for good once the job is cancelled. */
+  /** Held during each submission, and never released once the job is cancelled. */
   private final ReentrantLock submitting = new ReentrantLock();
 
   private final AtomicReference<RuntimeException> failure = new AtomicReference<>();
@@ -138,7 +139,7 @@ public final class Job {
         });
   }
 
-  /** Submits tasks on this thread, while other threads follow them to their ends. */
+  /** Submits tasks on this thread, while other threads poll them until they end. */
   private void follow(Runnable submission) {
     ExecutorService followers = Executors.newFixedThreadPool(FOLLOWERS, Job::daemon);
     try {
@@ -146,7 +147,7 @@ public final class Job {
         followers.execute(this::follow);
       }
       submission.run();
-      takePlaces(MAX_OPEN); // all are free once every task has ended
+      takePlaces(MAX_OPEN); // all places are free once every task has ended
     } finally {
       followers.shutdownNow();
     }
@@ -209,7 +210,7 @@ public final class Job {
     return batch;
   }
 
-  /** Waits until {@code count} more tasks may be open. Fails if a follower has failed. */
+  /** Waits until {@code count} more tasks may be open. Fails if a polling thread has failed. */
   private void takePlaces(int count) {
     try {
       boolean taken;

@@ -33,11 +33,11 @@ import java.util.stream.Collectors;
 
 /**
  * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unable to, the
- * client tries the next one, and repeats this until its patience is over.
+ * client tries the next one, and repeats this until the retry time-out ({@code patience}) expires.
  *
- * <p>Requests must therefore be safe to repeat. The submission of a task is, because the client
- * chooses the id. For other writes use {@link #write}. Failures are {@link CliException}s with a
- * matching exit code. Thread-safe.
+ * <p>Requests must therefore be safe to repeat. Submitting a task is safe to repeat, because the
+ * client chooses the id. For other writes use {@link #write}. Failures are {@link CliException}s
+ * with a matching exit code. Thread-safe.
  */
 public final class MeshClient {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -186,7 +186,8 @@ public final class MeshClient {
   }
 
   /**
-   * Returns the first successful answer. When patience is over, fails with the reason of each peer.
+   * Returns the first successful answer. When the retry time-out expires, fails with the reason of
+   * each peer.
    *
    * @param content reads the bytes of a body
    */

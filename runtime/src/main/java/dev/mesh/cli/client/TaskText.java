@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads the JSON of a task, and prints it for people. */
+/** Reads the JSON of a task, and prints it in human-readable form. */
 public final class TaskText {
   private static final Set<String> ENDED = Set.of("completed", "failed", "cancelled", "expired");
 

@@ -86,8 +86,8 @@ final class ClientSession implements AutoCloseable {
   }
 
   /**
-   * Returns how long the session surely lives without another renewal; 0 or less if it may have
-   * ended.
+   * Returns how long the session is guaranteed to live without another renewal; 0 or less if it may
+   * have ended.
    */
   long remainingMillis() {
     return isRefused ? 0 : lease.remainingMillis(SessionClock.now());

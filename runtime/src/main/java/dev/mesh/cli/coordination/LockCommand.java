@@ -51,12 +51,12 @@ public final class LockCommand implements Callable<Integer> {
    */
   private static final long CHECK_MILLIS = 100;
 
-  /** How long one request keeps the session's place in the line. */
+  /** How long one request keeps the session's place in the lock's queue. */
   private static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
 
   /**
    * After this time without an answer, the client asks the next peer. The session keeps its place
-   * in the line.
+   * in the queue.
    */
   private static final Duration ASK_AGAIN_AFTER = Duration.ofSeconds(4);
 

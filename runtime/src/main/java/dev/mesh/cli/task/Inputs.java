@@ -34,7 +34,7 @@ final class Inputs implements AutoCloseable {
   /**
    * An input with its task.
    *
-   * @param name the line or the file; for a task from a file, its place there
+   * @param name the line or the file; for a task read from a file, the file name and line number
    */
   record Input(String name, ObjectNode task) {}
 

@@ -40,7 +40,10 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   /** The usual time between two comparisons of a peer that is not registered yet. */
   public static final Duration COMPARE_INTERVAL = Duration.ofSeconds(2);
 
-  /** A registered peer compares this many times less often, because the leader sends it updates. */
+  /**
+   * Multiplies the interval between comparisons once a peer is registered, because the leader then
+   * sends it updates.
+   */
   private static final int REGISTERED_FACTOR = 6;
 
   public sealed interface Command {}
@@ -52,8 +55,9 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   record Update(Bytes directory) implements Command, WireMessage {}
 
   /**
-   * Brings another peer's version. If this peer's version is newer, it answers with an {@link
-   * Update}; if it is older, with its own version, so that the other peer sends the update.
+   * Brings another peer's version. A receiver with a newer version answers with an {@link Update}.
+   * A receiver with an older version answers with that version, so that the other peer sends the
+   * update.
    */
   record Compare(long version, ActorRef<Command> replyTo) implements Command, WireMessage {}
 

@@ -18,9 +18,9 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
- * Changes a group's members for an operator, in single safe steps: a new member learns before it
- * becomes a voter (thesis §4.2.1). Every stage fails with {@link GroupChangeException}, or as
- * {@link GroupAdmin} does. Thread-safe.
+ * Changes a group's members for an operator, in single safe steps: a new member catches up as a
+ * learner before it becomes a voter (thesis §4.2.1). Every stage fails with {@link
+ * GroupChangeException}, or as {@link GroupAdmin} does. Thread-safe.
  */
 final class MembershipChanges {
   /** Shorter than the time that clients wait for an answer. */

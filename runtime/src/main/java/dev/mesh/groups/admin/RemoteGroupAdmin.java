@@ -42,7 +42,7 @@ public final class RemoteGroupAdmin implements GroupAdmin {
   private final Supplier<Directory> directory;
   private final Function<PeerId, Optional<ActorRef<GroupCall>>> replicas;
 
-  /** The last leader of each group that has answered. */
+  /** For each group, the leader that answered most recently. */
   private final Map<GroupId, PeerId> leaders = new ConcurrentHashMap<>();
 
   /**

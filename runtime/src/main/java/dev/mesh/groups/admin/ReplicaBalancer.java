@@ -51,9 +51,10 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #take}: take the next step of {@link ReplicaPlan} for each group.
  * </ol>
  *
- * <p>All state is in the directory and the groups. So a balancer may die between a change and its
- * record: the next one learns of the change from the group. For the same reason, two balancers may
- * act at the same time while one does not know yet that it has lost the leadership.
+ * <p>All state is in the directory and the groups. So a balancer may die after making a change and
+ * before recording it: the next balancer learns of the change from the group. For the same reason,
+ * two balancers may act at the same time while one does not know yet that it has lost the
+ * leadership.
  */
 public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Command> {
   /** The actor's name below the guardian. */
@@ -62,8 +63,9 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaBalancer.class);
 
   /**
-   * The ticks between two rounds while nothing seems to change, because a round asks all groups.
-   * Only a round notices members that an operator has added to a group without a replica here.
+   * The ticks between two rounds while nothing seems to change. Such rounds are rare because each
+   * one queries all groups. But if this peer has no replica of a group, only a round notices
+   * members that an operator has added there.
    */
   private static final int TICKS_BETWEEN_QUIET_ROUNDS = 60;
 
@@ -191,8 +193,8 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   }
 
   /**
-   * Continues the round unless a peer was registered. A peer that a full mesh refuses must not stop
-   * the rest of the round.
+   * Continues the round unless a peer was registered or a proposal failed. If a registration is
+   * refused because the mesh is full, the round must still continue.
    */
   private Behavior<Command> onRegistrationsDone(RegistrationsDone done) {
     if (done.changed() || done.failure() != null) {

@@ -47,7 +47,10 @@ public final class ClientRequests {
   /** The callers of an uncommitted entry, in the order of its commands. */
   private record Batch(long term, List<Caller> callers) {}
 
-  /** A query for which the machine has not applied enough; its caller gives up at the deadline. */
+  /**
+   * A query that waits until the machine has applied the required index; its caller gives up at the
+   * deadline.
+   */
   private record WaitingQuery(GroupCall.Query query, long deadlineNanos) {
     boolean isExpired() {
       return System.nanoTime() - deadlineNanos >= 0;

@@ -18,7 +18,7 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
   /** The group of the replica. A peer receives the calls for all its replicas at one actor. */
   GroupId group();
 
-  /** A command with its router's id. */
+  /** A command with the id that its router gave it. */
   record Command(long id, Bytes bytes) {}
 
   /** Commits these commands in this order. */

@@ -151,7 +151,10 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     return this;
   }
 
-  /** Starts the timer that stops with the last call, so that an idle group costs nothing. */
+  /**
+   * Starts the retry timer. The timer runs only while calls are pending, so that an idle group
+   * costs nothing.
+   */
   private void startRetryTimer() {
     if (!timers.isTimerActive(Tick.RETRY)) {
       timers.startTimerWithFixedDelay(Tick.RETRY, settings.retryInterval());
@@ -244,7 +247,10 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     return this;
   }
 
-  /** Follows the hint, unless it comes from an earlier target: then it is out of date. */
+  /**
+   * Follows the leader hint if it comes from the current target. Hints from earlier targets are
+   * stale.
+   */
   private void onNotLeader(GroupCall.NotLeader notLeader) {
     boolean isFromTarget =
         notLeader.ids().stream()

@@ -39,7 +39,7 @@ public record GroupSettings(
   private static final long MAX_UNCOMMITTED_BYTES = 16L * MIB;
   private static final long MIN_MAX_LOG_BYTES = 64L * MIB;
 
-  /** Room for headers, names and numbers beside the bytes that are bounded. */
+  /** Room for headers, names and numbers in a frame, in addition to the largest payload. */
   private static final int FRAME_OVERHEAD = 64 * 1024;
 
   /** Reads and checks {@code mesh.replication}. */

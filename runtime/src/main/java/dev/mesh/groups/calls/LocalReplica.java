@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * The short way from callers to a replica in the same JVM, used while the replica leads. Commands
+ * The fast path from callers to a replica in the same JVM, used while the replica leads. Commands
  * gather in a queue, and the replica wakes up once for all of them. Thread-safe.
  *
  * <p>The commands without an answer are bounded in number and bytes; more are refused. If the

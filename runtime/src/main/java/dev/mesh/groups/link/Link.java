@@ -13,8 +13,8 @@ import java.util.Optional;
     "FutureReturnValueIgnored") // a listener learns of a closed channel, and writes may be lost
 final class Link {
   /**
-   * The maximum number of messages that wait for a connection. If none waited, the first election
-   * of a new mesh would always fail.
+   * The maximum number of messages that wait for a connection. Without this buffer, the first
+   * election of a new mesh would always fail.
    */
   private static final int MAX_WAITING = 64;
 

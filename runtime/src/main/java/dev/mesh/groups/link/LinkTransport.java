@@ -106,7 +106,9 @@ public final class LinkTransport implements AutoCloseable {
    *     time. After a long loss of packets, the old connection would be slow to recover
    */
   public record Timing(Duration connectTimeout, Duration heartbeatInterval, Duration idleTimeout) {
-    /** By default, these heartbeats leave together with every third one of the idle groups. */
+    /**
+     * By default, these heartbeats leave together with every third Raft heartbeat of idle groups.
+     */
     static final Timing USUAL =
         new Timing(Duration.ofSeconds(2), Duration.ofMillis(900), Duration.ofSeconds(2));
   }
@@ -195,8 +197,8 @@ public final class LinkTransport implements AutoCloseable {
   }
 
   /**
-   * Waits for the next heartbeats. All connections have them at the same time, so that an idle peer
-   * wakes up less often.
+   * Schedules the next heartbeats, for all connections at the same time, so that an idle peer wakes
+   * up less often.
    */
   private void scheduleHeartbeats() {
     long intervalNanos = settings.timing().heartbeatInterval().toNanos();
@@ -206,7 +208,7 @@ public final class LinkTransport implements AutoCloseable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // the next heartbeat follows soon
   private void sendHeartbeats() {
-    for (Channel channel : List.copyOf(accepted)) { // a broken one is removed at once
+    for (Channel channel : List.copyOf(accepted)) { // a copy: a failed write removes its channel
       channel.writeAndFlush(channel.alloc().buffer(1).writeByte(HEARTBEAT));
     }
     links.values().forEach(Link::closeIfSilent);
@@ -221,8 +223,8 @@ public final class LinkTransport implements AutoCloseable {
   }
 
   /**
-   * Returns an executor for writes to the disk, which block the event loop: it first sends what was
-   * written in this turn. May be used on any thread.
+   * Returns an executor for writes to the disk, which block the event loop. Before each task, the
+   * executor flushes the messages of this turn to the network. May be used on any thread.
    */
   public Executor afterSending() {
     return task ->

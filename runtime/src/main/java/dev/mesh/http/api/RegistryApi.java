@@ -16,7 +16,7 @@ public interface RegistryApi {
   CompletionStage<Recorded> leave(String peer);
 
   /**
-   * Keeps new tasks away from a peer, or ends that.
+   * Starts or stops draining a peer. A drained peer gets no new tasks.
    *
    * @param peer the peer's id, or its name if no other peer has the same name
    */

@@ -50,7 +50,7 @@ final class HeldLocks {
     this.session = session;
   }
 
-  /** Asks for a lock. The request is taken back if {@code answer} ends before the grant. */
+  /** Asks for a lock. The request is withdrawn if {@code answer} completes before the grant. */
   void acquire(Wanted wanted, Duration wait, CompletableFuture<Lease> answer) {
     synchronized (this) {
       requests.put(answer, wanted);

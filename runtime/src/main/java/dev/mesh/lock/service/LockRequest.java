@@ -29,7 +29,7 @@ final class LockRequest {
 
   /**
    * @param joins see {@link LockCommand.Acquire}
-   * @param granted the fencing token will complete it
+   * @param granted the future to complete with the fencing token
    */
   LockRequest(
       LockService service, Id id, boolean joins, Duration wait, OpenCalls.Call<Long> granted) {

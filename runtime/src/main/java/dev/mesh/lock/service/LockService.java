@@ -42,8 +42,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The locks of the mesh, as this peer offers them. The first lock creates the group that keeps the
- * table of all locks. Commands can be repeated safely, so they are, until a majority answers or the
- * caller's time is over.
+ * table of all locks. Commands are idempotent, and are retried until a majority answers or the
+ * caller's time-out expires.
  */
 public final class LockService implements Locks {
   public static final String GROUP = "mesh/locks";
@@ -73,7 +73,10 @@ public final class LockService implements Locks {
   private final ConcurrentMap<LockRequest.Id, CompletableFuture<Long>> waiting =
       new ConcurrentHashMap<>();
 
-  /** The numbers of requests. They start at the current time, so that they never come twice. */
+  /**
+   * The numbers of requests. They start at the current time, so that no number is reused after a
+   * restart.
+   */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
 
   /** The latest attempt to open this peer's own session; null before the first. */
@@ -290,7 +293,7 @@ public final class LockService implements Locks {
   }
 
   /**
-   * Acquires a lock. Cancelling the future takes the request back, unless the request joins.
+   * Acquires a lock. Cancelling the future withdraws the request, unless {@code joins} is true.
    *
    * @param joins see {@link LockCommand.Acquire}
    */

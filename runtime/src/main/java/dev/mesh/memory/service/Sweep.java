@@ -39,7 +39,10 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
                         .thenApply(done -> true));
   }
 
-  /** Checks the sessions after the given one, and returns whether there are any. */
+  /**
+   * Removes the entries of ended sessions, checking the session ids greater than {@code after}.
+   * Returns whether the group had any such ids.
+   */
   private CompletionStage<Boolean> dropOrphans(String after) {
     return log.query(
             group, appliedIndex, new MemoryQuery.Sessions(after, SESSIONS_PER_PAGE).encode())

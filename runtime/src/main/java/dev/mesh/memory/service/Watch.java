@@ -99,7 +99,7 @@ final class Watch {
         .thenCompose(answer -> listed(listing, MemoryQuery.Page.decode(answer)));
   }
 
-  /** Takes a page, unless it comes from a replica that has not applied what the first one had. */
+  /** Accepts a page, unless its replica lags behind the revision of the first page. */
   private CompletionStage<Step> listed(Listing listing, MemoryQuery.Page page) {
     return page.revision() < listing.from().orElse(0L)
         ? stay(listing)

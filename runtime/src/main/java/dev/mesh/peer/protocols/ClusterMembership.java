@@ -40,7 +40,7 @@ public final class ClusterMembership {
   private final Supplier<Set<PeerId>> reachable;
 
   /**
-   * Creates the view of one user.
+   * Creates a view of the cluster with the caller's source of reachability.
    *
    * @param reachable returns the members that the partition judge counts as reachable
    */

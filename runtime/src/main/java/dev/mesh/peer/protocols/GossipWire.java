@@ -6,7 +6,7 @@ import dev.mesh.protocols.gossip.aggregation.AggregationMessage;
 
 /**
  * The wire form of gossip: one record for each kind of message, so that the serializer's manifest
- * names the kind and the bytes need not.
+ * names the kind and the payload needs no type tag.
  */
 sealed interface GossipWire extends GossipActor.Command, WireMessage {
 

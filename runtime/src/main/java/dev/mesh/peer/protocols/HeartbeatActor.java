@@ -190,7 +190,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
     HealthReport report = report();
     boolean isNews = effects.stream().anyMatch(effect -> !(effect instanceof Effect.Send));
     if (isNews || !report.hasSameResults(published)) {
-      publish(report); // before a listener hears of a failure, and looks for it there
+      publish(report); // first, because failure listeners read the published report
     }
     effects.forEach(this::execute);
   }

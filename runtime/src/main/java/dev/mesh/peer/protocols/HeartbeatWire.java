@@ -5,7 +5,7 @@ import dev.mesh.protocols.heartbeat.Heartbeat;
 
 /**
  * The wire form of heartbeats: one record for each kind, so that the serializer's manifest names
- * the kind and the bytes need not.
+ * the kind and the payload needs no type tag.
  */
 sealed interface HeartbeatWire extends HeartbeatActor.Command, WireMessage {
   Heartbeat message();

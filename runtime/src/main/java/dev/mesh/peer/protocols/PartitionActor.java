@@ -39,11 +39,12 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
   public static final String NAME = "partition";
 
   /**
-   * How often to judge while the passing of time matters: short compared with the judge's times.
+   * How often to judge while a time-out may change the verdict. Much shorter than the judge's
+   * time-outs.
    */
   private static final Duration JUDGE_EVERY = Duration.ofMillis(300);
 
-  /** How often to judge otherwise. News is judged at once. */
+  /** How often to judge otherwise. An update triggers a judgement at once. */
   private static final Duration JUDGE_SETTLED_EVERY = Duration.ofSeconds(3);
 
   /** The messages of this actor. */
@@ -142,7 +143,7 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
       peer.updates().publish(judged);
     }
     if (effects.stream().noneMatch(PartitionJudge.Effect.RemoveMembers.class::isInstance)) {
-      removed = Set.of(); // a later loss of the same peers is news
+      removed = Set.of(); // a later loss of the same peers is a new event
     }
     for (PartitionJudge.Effect effect : effects) {
       if (effect instanceof PartitionJudge.Effect.VerdictChanged it) {

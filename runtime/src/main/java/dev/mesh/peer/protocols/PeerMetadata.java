@@ -76,7 +76,7 @@ public final class PeerMetadata {
     put(PLACE_LOST, why);
   }
 
-  /** Returns a greater number at each call, also after the clock went back. */
+  /** Returns a greater number at each call, even if the clock has moved backwards. */
   public long nextIncarnation() {
     long next = Math.max(number(INCARNATION) + 1, System.currentTimeMillis());
     put(INCARNATION, next);
@@ -106,8 +106,8 @@ public final class PeerMetadata {
   }
 
   /**
-   * Saves the mesh that this peer belongs to. If it is a new generation, groups may be founded
-   * again at this peer, even if it has erased its replicas of them.
+   * Saves the mesh that this peer belongs to. In a new generation of the mesh, a group may be
+   * founded again at this peer, even if the peer has erased its replica of that group.
    */
   public void save(FoundedMesh mesh) {
     Batch changes = new Batch();

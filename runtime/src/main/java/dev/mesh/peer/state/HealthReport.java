@@ -12,11 +12,11 @@ import java.util.stream.Collectors;
 /**
  * The failure detector's results at one moment.
  *
- * @param health of the other registered peers that this one observes or that were ever accused; a
- *     peer without an entry is up or has stopped
- * @param observations details on the peers that this one pings and on those that are suspected
+ * @param health the health of the other registered peers that this peer observes or that were ever
+ *     accused; a peer without an entry is up or has stopped
+ * @param observations details on the peers that this peer pings and on those that are suspected
  * @param present the registered peers that have neither stopped nor failed, this one included
- * @param unheard for each registered peer, the peers that it says it does not hear
+ * @param unheard for each registered peer, the peers from which it reports hearing nothing
  * @param writable the registered peers that say that they may write
  * @param inTouch false after a pause of this peer, until a majority has answered it
  */

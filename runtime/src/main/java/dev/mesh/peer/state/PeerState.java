@@ -147,7 +147,7 @@ public final class PeerState {
     return healthReport;
   }
 
-  /** Returns the peers that have announced their end, each with the incarnation that ends. */
+  /** Returns the peers that have announced their shutdown, each with the incarnation that stops. */
   public Map<PeerId, Long> stoppedIncarnations() {
     return stopping;
   }

@@ -39,7 +39,8 @@ public sealed interface PeerUpdate {
   /**
    * The partition judge has judged.
    *
-   * @param side the registered peers with which the mesh goes on ({@link PartitionJudge#side})
+   * @param side the largest set of registered peers that all hear each other ({@link
+   *     PartitionJudge#side})
    * @param reachable the cluster members that this peer reaches ({@link PartitionJudge#reachable})
    */
   record PartitionJudged(Verdict verdict, Set<PeerId> side, Set<PeerId> reachable)
@@ -57,7 +58,7 @@ public sealed interface PeerUpdate {
   /** Gossip has brought new facts, each written by the peer that it describes. */
   record FactsChanged(HashTree<PeerFacts> facts) implements PeerUpdate {}
 
-  /** This peer has other neighbours in the overlay. */
+  /** This peer's neighbours in the overlay have changed. */
   record NeighboursChanged(List<PeerId> neighbours) implements PeerUpdate {
     public NeighboursChanged {
       neighbours = List.copyOf(neighbours);
@@ -92,7 +93,7 @@ public sealed interface PeerUpdate {
   record ReplicaRemoved(GroupId group) implements PeerUpdate {}
 
   /**
-   * This peer can do more or less than before.
+   * This peer's mode, or the reason for the mode, has changed.
    *
    * @param detail what the peer waits for, or why it is read-only; empty in normal mode
    */

@@ -139,8 +139,9 @@ public final class InMemoryMachine implements StateMachine {
 
   /**
    * Writes the state into memory, on the caller's thread, and then stores it in the background.
-   * Does so only if the commands since the last time are as large as the state, so that a large
-   * state is not written again and again. If the request is pressing, their size does not matter.
+   * Does so only if the commands applied since the last snapshot add up to at least that snapshot's
+   * size, so that a large state is not written again and again. A pressing request skips this
+   * check.
    */
   @Override
   public void requestSnapshot(boolean pressing) {

@@ -6,7 +6,8 @@ import dev.mesh.statemachine.ReplicatedMachine;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes the answer to a query: one byte tells whether the machine could answer, then its bytes.
+ * Encodes the answer to a query: one byte for success or failure, then the machine's answer or the
+ * error message.
  */
 public final class QueryAnswer {
   private static final byte ANSWER = 0;

@@ -34,7 +34,10 @@ public final class ReplicatedGroups {
   private final Duration timeout;
   private final Function<GroupId, Optional<GroupStatus>> status;
 
-  /** The names whose groups did not answer in time, so that the application may try again. */
+  /**
+   * The names whose groups did not answer in time. The application may call {@link #join} again
+   * with these names.
+   */
   private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
 
   /**
@@ -105,8 +108,8 @@ public final class ReplicatedGroups {
   }
 
   /**
-   * Returns the group's id. Throws an exception that leads to a retry while a new mesh has no
-   * directory.
+   * Returns the group's id. If a new mesh has no directory yet, throws an exception that causes a
+   * retry.
    */
   private static GroupId groupIn(DirectoryAnswer answer) {
     String refusal = answer.refusal().orElse("");

@@ -23,8 +23,8 @@ import java.util.function.Function;
 /**
  * Runs a command such as {@code {"command": ["ls", "-l"]}}, without a shell, in the peer's working
  * folder and with an empty standard input. If the submitter has sent a file along (see {@link
- * SentFile}), {@code {}} in the command stands for its path; without it, the path is the last
- * argument.
+ * SentFile}), {@code {}} in the command stands for the file's path; without this placeholder, the
+ * path is the last argument.
  *
  * <p>While the command runs, the latest line of its output is the progress of the task.
  *

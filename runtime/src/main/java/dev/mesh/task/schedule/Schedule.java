@@ -15,28 +15,28 @@ import java.util.Optional;
  *     {@code every 5m}
  * @param zone the time zone of the cron expression
  * @param task the task to run each time. Its id is replaced by the name of the schedule and the
- *     time. Its deadline moves with each run, so that the time until it stays the same
- * @param missed what happens to times at which the mesh was down
+ *     time. Its deadline moves with each run, so that every run has the same amount of time
+ * @param missed what happens to runs that were due while the mesh was down
  * @param overlap what happens while the task of an earlier time has not ended
  */
 public record Schedule(
     String name, String when, ZoneId zone, Task task, Missed missed, Overlap overlap) {
 
-  /** The rule for times at which the mesh was down. */
+  /** The rule for runs that were due while the mesh was down. */
   public enum Missed {
-    /** The task runs once, for the latest of them. */
+    /** The task runs once, for the latest missed time. */
     LATEST,
-    /** The task runs for each of them. */
+    /** The task runs once for each missed time. */
     ALL,
     /** The task waits for the next time. */
     NONE
   }
 
-  /** The rule for a time that comes while the task of an earlier time has not ended. */
+  /** The rule for a run that is due while the previous run has not ended. */
   public enum Overlap {
-    /** The task runs beside it. Use {@link Task#limit} to let it wait instead. */
+    /** Both tasks run concurrently. Use {@link Task#limit} to make the new task wait instead. */
     ALLOW,
-    /** The time is left out. */
+    /** The new run is skipped. */
     SKIP
   }
 

@@ -20,10 +20,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 
 /**
- * The built-in kind of task that runs the schedules. Each such task waits in the ledger for one
- * time of a schedule. It then submits the task for the next time, and after that the task that the
- * user wants. The ids of both follow from the time, so it does no harm if this handler runs twice.
- * The chain ends when the schedule is removed or replaced.
+ * The built-in kind of task that runs the schedules. Each such task waits in the ledger until its
+ * scheduled time. The task then submits the task for the next time, and after that the task that
+ * the user wants. Both ids are derived from the scheduled times, so it does no harm if this handler
+ * runs twice. The chain ends when the schedule is removed or replaced.
  */
 public final class ScheduleKind implements TaskHandler {
   public static final String NAME = "schedule";

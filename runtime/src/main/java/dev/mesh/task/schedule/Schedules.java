@@ -47,9 +47,9 @@ public final class Schedules {
   }
 
   /**
-   * Adds a schedule, or replaces the one of its name. Nothing changes if that one is the same, so
-   * an application can put its schedules at each start. Returns the next time. If the stage fails,
-   * put the schedule again.
+   * Adds a schedule, or replaces the schedule with the same name. Nothing changes if the two are
+   * equal, so an application can put its schedules at each start. Returns the time of the next run.
+   * If the stage fails, put the schedule again.
    */
   public CompletionStage<Instant> put(Schedule schedule) {
     Instant now = clock.instant();

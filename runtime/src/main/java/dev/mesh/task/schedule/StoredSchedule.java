@@ -81,7 +81,7 @@ record StoredSchedule(
     return Times.parse(when, ZoneId.of(zone));
   }
 
-  /** Returns the task for one time. */
+  /** Returns the task for one run of the schedule. */
   Task task(String id, Instant start) {
     return new Task(
         id,

@@ -124,7 +124,7 @@ final class DeskHost implements LeaderService {
     }
   }
 
-  /** An entry of one desk. Later desks must not hear of it. */
+  /** An entry that one desk has proposed. The outcome must not reach a later desk. */
   private final class ProposedEntry implements Proposal {
     private final Desk proposer;
 
@@ -171,7 +171,7 @@ final class DeskHost implements LeaderService {
     return machine.ended().complete(list.call(), list.open());
   }
 
-  /** Refuses a submission if an ended task with the same id is a different one. */
+  /** Refuses a submission if an ended task with the same id has different content. */
   private static Answer checked(Call call, Answer answer) {
     boolean conflict =
         call instanceof Call.Submit submit

@@ -21,9 +21,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One run of a handler, and the context that the handler gets. It waits for a slot first, and then
- * occupies the slot's thread until the handler's stage completes. A cancellation interrupts that
- * thread. Thread-safe.
+ * One run of a handler, and the context that the handler gets. The run waits for a slot first, and
+ * then occupies the slot's thread until the handler's stage completes. A cancellation interrupts
+ * that thread. Thread-safe.
  */
 final class Execution implements TaskContext, Runnable {
   private static final int MAX_PROGRESS = 200;

@@ -193,7 +193,7 @@ final class MeshClaims implements TaskClaims {
   /**
    * Sends a call about a claimed task.
    *
-   * @param expected the states of the task that show that the call counted
+   * @param expected the states of the task that show that the call took effect
    */
   private CompletionStage<Answer.TaskView> change(
       long token, Function<Long, Call> make, Set<TaskStatus> expected) {

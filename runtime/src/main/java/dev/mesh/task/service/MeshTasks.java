@@ -364,8 +364,8 @@ public final class MeshTasks implements Tasks {
   // ---- without a majority
 
   /**
-   * Reads a task from the nearest replica. If the replica does not have the task, it may still
-   * exist, because the replica may lag behind.
+   * Reads a task from the nearest replica. If the replica does not have the task, the task may
+   * still exist, because the replica may lag behind.
    */
   private CompletionStage<TaskView> getStale(String id, String why) {
     return askReplica(new Call.Get(0, id, 0))

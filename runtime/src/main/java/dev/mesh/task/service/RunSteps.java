@@ -134,7 +134,7 @@ final class RunSteps implements DurableSteps {
     return ++sleeps;
   }
 
-  /** Returns whether the previous run has ended to wait in this step. */
+  /** Returns whether the previous run was suspended in this step. */
   private boolean isAwaited(String step) {
     return award.steps().awaits().filter(wait -> wait.step().equals(step)).isPresent();
   }
@@ -177,7 +177,7 @@ final class RunSteps implements DurableSteps {
     return ++runs;
   }
 
-  /** Submits a task unless the mesh has it. Lets the handler wait while that is impossible. */
+  /** Submits a task unless the mesh has it. Suspends the handler after a temporary failure. */
   private TaskView submitOnce(String step, Task task) throws InterruptedException {
     boolean submitted = award.steps().awaits().flatMap(Wait::task).equals(Optional.of(task.id()));
     try {
@@ -307,12 +307,12 @@ final class RunSteps implements DurableSteps {
     notifyAll();
   }
 
-  /** Returns what the handler waits for, if it has ended its run for that. */
+  /** Returns what the handler waits for, if the handler is suspended. */
   synchronized Optional<Wait> suspendedFor() {
     return suspendedFor;
   }
 
-  /** Returns a step of an earlier run that this one has not used yet, if there is one. */
+  /** Returns a step of an earlier run that the current run has not used yet, if there is one. */
   private Optional<String> leftOut() {
     return award.steps().finished().stream()
         .filter(step -> !step.isSignal() && !used.contains(step.name()))

@@ -13,7 +13,7 @@ final class TaskCall extends OpenCalls.Call<Answer> {
   final Call call;
   private final Consumer<TaskCall> givenUp;
 
-  /** Why the ledger has not accepted the call so far; empty if it has not said so. */
+  /** Why the ledger has not accepted the call so far; empty if the ledger has sent no refusal. */
   private volatile Optional<String> refusal = Optional.empty();
 
   /**

@@ -333,7 +333,8 @@ public final class TaskNode {
   }
 
   /**
-   * Tells all peers that this one leads now. Peers without a replica cannot learn it from the log.
+   * Tells all peers that this peer leads the ledger now. Peers without a replica cannot learn the
+   * leader from the log.
    */
   void announceLeader(long term) {
     for (PeerId other : peer.present().get().live().keySet()) {
@@ -344,8 +345,8 @@ public final class TaskNode {
   }
 
   /**
-   * Returns whether this peer must look for the leader: it knows none, or its leader is away and no
-   * replica here will name the next one.
+   * Returns whether this peer must look for the leader: it knows none, or the known leader is not
+   * live and this peer has no replica that would report the next leader.
    */
   private boolean mustSeekLeader(WorkerLiveness present) {
     Optional<PeerId> known = leader.get();

@@ -47,9 +47,9 @@ public sealed interface DirectoryCommand {
   }
 
   /**
-   * Adds a peer to the registry, or updates the address and zone of a registered peer. A peer that
-   * is leaving keeps leaving. A new peer with the name and address of a registered one replaces it:
-   * the registered peer has lost its disk.
+   * Adds a peer to the registry, or updates the address and zone of a registered peer. Registering
+   * again does not cancel a {@link Leave}. A new peer with the name and address of a registered one
+   * replaces it: the registered peer has lost its disk.
    *
    * @param address {@code host:port} of the peer's remoting, at most 255 characters
    * @param zone at most 255 characters
@@ -147,8 +147,8 @@ public sealed interface DirectoryCommand {
   }
 
   /**
-   * Records the stamp of a peer's data folder, a number that only grows. Refused if a later stamp
-   * is recorded, because the folder is then an old copy, or if the peer is not registered.
+   * Records the stamp of a peer's data folder, a number that only grows. Refused if the peer is not
+   * registered, or if a later stamp is recorded (the folder is then an old copy).
    */
   record Stamp(PeerId peer, long stamp) implements DirectoryCommand {
     static final int KIND = 7;

@@ -125,8 +125,9 @@ final class DirectoryRules {
   }
 
   /**
-   * Returns the registered peer with the same name and address as a new one. Such a peer has lost
-   * its disk and is replaced. Its replicas are then removed like those of any unregistered peer.
+   * Returns the registered peer with the same name and address as the new peer. The old peer has
+   * lost its disk and is replaced, and its replicas are removed like those of any unregistered
+   * peer.
    */
   private static Optional<PeerId> predecessor(DirectoryCommand.Register register, Directory now) {
     return now.peers().entrySet().stream()

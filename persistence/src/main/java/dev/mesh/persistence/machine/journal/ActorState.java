@@ -41,7 +41,7 @@ final class ActorState {
   /** The checksum of the last append. */
   int lastChecksum;
 
-  /** The snapshot that the actor began to save last. */
+  /** The snapshot of the actor's most recent save, finished or not. */
   SnapshotKey save = new SnapshotKey(0, NONE);
 
   /** The number of stored parts of {@link #save}. */

@@ -19,8 +19,8 @@ import dev.mesh.protocols.Bytes;
  */
 final class CommitOrder {
   /**
-   * The maximum number of runs that one command deletes, because each must be read. The next
-   * deletion removes the others; queries do not show them.
+   * The maximum number of runs that one command deletes, because each must be read. The remaining
+   * runs are left to the next deletion, and queries do not show them meanwhile.
    */
   private static final int MAX_RUNS_DELETED = 1024;
 

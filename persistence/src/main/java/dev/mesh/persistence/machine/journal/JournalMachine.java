@@ -114,7 +114,7 @@ public final class JournalMachine implements MachinePart {
 
   /**
    * Appends events that directly follow the last one. The first append of an epoch decides which
-   * actor incarnation may write in it. A repetition of the last append changes nothing.
+   * actor incarnation may write in that epoch. A repetition of the last append changes nothing.
    */
   private Status append(JournalCommand.Append append, ActorState actor, GroupChanges changes) {
     boolean hasWriter = !actor.writer.isEmpty();

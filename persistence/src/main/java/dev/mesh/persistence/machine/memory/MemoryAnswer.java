@@ -10,7 +10,7 @@ import dev.mesh.protocols.Bytes;
  * @param number depends on command and status: the key's version after a put, a deletion or a
  *     mismatch (0 if the key does not exist); how many entries an expiry has deleted; how many keys
  *     or bytes a full memory holds; the version of a transaction's last value
- * @param detail the new value of a counter, or the position of the comparison that has failed a
+ * @param detail the new value of a counter, or the position of the failed comparison in a
  *     transaction; otherwise 0
  */
 public record MemoryAnswer(Status status, long number, long detail) {
@@ -31,7 +31,7 @@ public record MemoryAnswer(Status status, long number, long detail) {
     TOO_MANY_KEYS,
     /** The added bytes would exceed the {@link MemoryLimits}. Nothing was changed. */
     TOO_MANY_BYTES,
-    /** The value is no whole number, or the sum would not fit into 64 bits. Nothing was changed. */
+    /** The value is not an integer, or the sum would not fit into 64 bits. Nothing was changed. */
     NO_COUNTER
   }
 

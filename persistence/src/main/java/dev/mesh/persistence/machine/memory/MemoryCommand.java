@@ -7,8 +7,8 @@ import dev.mesh.protocols.Bytes;
 import java.util.List;
 
 /**
- * A change of the shared memory, answered with a {@link MemoryAnswer}. Applying a command twice
- * does harm, so commands that may be sent again travel in a session.
+ * A change of the shared memory, answered with a {@link MemoryAnswer}. The commands are not
+ * idempotent, so any command that may be retried is sent in a client session.
  *
  * <p>Encoded as part and format (1 byte), kind (1 byte) and the fields in order. Names are UTF-8.
  */
@@ -169,7 +169,7 @@ public sealed interface MemoryCommand {
   }
 
   /**
-   * Deletes entries that have expired. An entry stays if a write has given it more time since it
+   * Deletes entries that have expired. An entry stays if a write has extended its lifetime since it
    * was listed.
    *
    * @param nowMillis the clock of the peer that sends the command; replicas read no clock

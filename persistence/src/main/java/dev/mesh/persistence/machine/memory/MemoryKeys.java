@@ -143,7 +143,7 @@ final class MemoryKeys {
     return Short.BYTES + utf8(namespace).length + utf8(key).length;
   }
 
-  @SuppressWarnings("ByteBufferBackingArray") // the callers have allocated it: it starts at 0
+  @SuppressWarnings("ByteBufferBackingArray") // callers allocate the buffer, so its offset is 0
   private static byte[] name(ByteBuffer out, String namespace, String key) {
     byte[] space = utf8(namespace);
     if (space.length > MAX_NAMESPACE_BYTES) {

@@ -39,8 +39,8 @@ public final class TaskMachine implements StateMachine {
   private long storedIndex;
 
   /**
-   * The pages of the latest checkpoint while they cannot be read from disk, and the number of the
-   * write after which they can.
+   * The pages of the latest checkpoint that cannot be read from disk yet. The pages become readable
+   * with the write numbered {@link #readableAfter}.
    */
   private List<EndedTasks.Page> unreadable = List.of();
 

@@ -18,14 +18,15 @@ import java.util.TreeMap;
  * <p>In each round, a peer keeps half of its sums and sends the other half to a random peer. The
  * ratio of two sums therefore becomes the same everywhere, with an error that falls exponentially.
  * The mean is the ratio of sum and count. The absolute count and sum need a fixed point: one peer,
- * the root, contributes a weight of 1 in total. If several peers take themselves for the root, the
+ * the root, contributes a weight of 1 in total. If several peers consider themselves the root, the
  * result is corrected by their number; if no peer does, count and sum stay unknown.
  *
  * <p>Push-sum is only right while no mass is lost. A peer therefore repeats a share until it is
  * acknowledged, and a receiver counts it once. The mass of a peer that died is lost until the next
  * epoch, in which all peers start again with their current values (Jelasity, Montresor and Babaoglu
- * 2005, §4). A peer that hears of a later epoch joins it. When the shares of an epoch have mixed,
- * the epoch rests: no peer sends anything until one has something else to contribute.
+ * 2005, §4). A peer that hears of a later epoch joins it. After enough rounds to converge, the
+ * epoch is idle: no new shares are sent until a peer's contribution changes or the epoch reaches
+ * its maximum length.
  *
  * <p>Used by one thread at a time. State and messages are bounded, whatever the size of the mesh.
  */
@@ -48,7 +49,7 @@ public final class Aggregation {
    * This peer's contribution if an epoch starts in this round.
    *
    * @param values finite numbers by name, at most {@value Epoch#MAX_NAMES} names in the whole mesh
-   * @param isRoot whether this peer takes itself for the root; one of the reachable peers should
+   * @param isRoot whether this peer considers itself the root; one of the reachable peers should
    * @param otherPeers the approximate number of other peers
    */
   public record Sample(Map<String, Double> values, boolean isRoot, int otherPeers) {

@@ -20,8 +20,8 @@ import java.util.Set;
  */
 final class Epoch {
   /**
-   * The maximum number of shares that wait for acknowledgements. Until one arrives, no more shares
-   * are sent.
+   * The maximum number of shares that wait for acknowledgements. At this limit, no new share is
+   * sent until an acknowledgement arrives.
    */
   static final int MAX_PENDING = 32;
 

@@ -39,7 +39,10 @@ final class Awards {
    */
   static final long STOPPED_AFTER_MILLIS = 200;
 
-  /** A task fails when this many workers were lost while they ran it: it may be the cause. */
+  /**
+   * A task fails when this many workers were lost while running it, since the task may be the
+   * cause.
+   */
   private static final int MAX_LOSSES = 10;
 
   /**

@@ -58,7 +58,7 @@ final class BlockedTasks {
     return open.isEmpty();
   }
 
-  /** Keeps a task until another one has ended. */
+  /** Blocks {@code task} until {@code other} has ended. */
   void add(String task, String other) {
     waiting.computeIfAbsent(other, any -> new HashSet<>()).add(task);
   }

@@ -162,7 +162,7 @@ final class CallHandler {
   }
 
   /**
-   * Returns whether the ledger has room. The limit is raised by its full amount for each open task
+   * Returns whether the ledger has room. The limit grows by {@code maxOpenBytes} for each open task
    * that needs these bytes in order to end: otherwise, a full ledger might never have room again.
    *
    * @param depth the number of open tasks that need these bytes, directly or through others
@@ -172,8 +172,8 @@ final class CallHandler {
   }
 
   /**
-   * Counts the open tasks whose handlers run this one, directly or through others. The id of a task
-   * begins with the ids of these ancestors.
+   * Counts the open tasks whose handlers run task {@code id} as a child, directly or through
+   * others. The id of a task begins with the ids of these ancestors.
    */
   private int openAncestors(String id) {
     int count = 0;
@@ -227,7 +227,7 @@ final class CallHandler {
   }
 
   private String noPredecessor(String id, Predecessors after) {
-    // If all are known by now, then one was submitted later in the same entry.
+    // If all predecessors are known by now, then one was submitted later in the same entry.
     String missing = Collections.max(after.tasks(), Comparator.comparingLong(this::order));
     return "task '%s' cannot wait for task '%s', which was not submitted before it; submit '%s' first"
         .formatted(id, missing, missing);

@@ -120,7 +120,7 @@ final class Claims {
 
   /** Answers the claims whose wait is over. */
   void tick(long now) {
-    assign(); // a claim that does not wait may have come since the last time
+    assign(); // a claim that does not wait may have arrived since the last assign()
     for (Waiting it : List.copyOf(waiting)) {
       if (it.until() <= now) {
         waiting.remove(it);
@@ -129,7 +129,10 @@ final class Claims {
     }
   }
 
-  /** Returns the sessions of single claims that hold no task any more, and forgets them. */
+  /**
+   * Returns the sessions that were opened for a single claim and no longer hold a task, and forgets
+   * them.
+   */
   Set<String> takeUnusedSessions(Set<String> inUse) {
     Set<String> unused = new HashSet<>(ownSessions);
     unused.removeAll(inUse);

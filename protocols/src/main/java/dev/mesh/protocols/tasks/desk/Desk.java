@@ -33,8 +33,8 @@ import java.util.function.Predicate;
  * are wall clock milliseconds.
  *
  * <p>Every change takes the same path. It joins the current draft of a log entry. {@link
- * #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed} runs
- * what follows from each change, such as an answer to the caller or an order to a worker.
+ * #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed} runs the
+ * follow-up action of each change, such as an answer to the caller or an order to a worker.
  *
  * <p>Where to find each rule:
  *
@@ -258,8 +258,8 @@ public final class Desk {
   }
 
   /**
-   * Runs what follows from the oldest proposed entry. Call this when that entry is committed and
-   * the state has applied it.
+   * Runs the follow-up actions of the oldest proposed entry. Call this when that entry is committed
+   * and the state has applied it.
    *
    * @param verdicts the result of {@link LedgerState#apply}
    */

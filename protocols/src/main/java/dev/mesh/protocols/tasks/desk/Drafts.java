@@ -83,7 +83,7 @@ final class Drafts {
     return proposed.size();
   }
 
-  /** Runs what follows from the oldest entry in the log. */
+  /** Runs the follow-up actions of the oldest proposed entry, which is now committed. */
   void committed(Bytes verdicts) {
     List<AfterCommit> actions = proposed.remove().actions;
     for (int i = 0; i < actions.size(); i++) {

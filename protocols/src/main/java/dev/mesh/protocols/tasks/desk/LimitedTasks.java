@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 /**
  * The tasks that share a {@link Limit}. Such a task needs a permit of its key when it goes to a
  * worker. It returns the permit when it has ended, when its handler waits, or when a retry is
- * delayed. The permit of a rate becomes free again after the time of the limit.
+ * delayed. For a rate limit, a permit becomes free {@link Limit#perMillis} after it was taken.
  *
  * <p>Permits are not in the log. A new leader counts the tasks that workers hold. It does not know
  * which ended tasks started recently, so a rate can be exceeded once after a change of leader.
@@ -44,7 +44,7 @@ final class LimitedTasks {
   /** The ids of the tasks that have a permit. */
   private final Set<String> holders = new HashSet<>();
 
-  /** When the permits of rates become free, by key. */
+  /** When the permits of rate limits become free, by key. */
   private final Timers returns = new Timers();
 
   /**
@@ -112,8 +112,8 @@ final class LimitedTasks {
   }
 
   /**
-   * Frees the permits of rates, and queues tasks for the free permits. A task that was queued
-   * before may still wait for a worker, so others get a chance too.
+   * Frees the expired permits of rate limits, and queues tasks for the free permits. A task that
+   * was queued before may still wait for a worker, so others get a chance too.
    */
   void tick(long now) {
     returns.fire(now, this::returnPermit);

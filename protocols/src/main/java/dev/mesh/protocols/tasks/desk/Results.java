@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /**
  * Decides what follows from the result of a handler: the end of the task, a retry after a pause, or
- * a wait. A result is confirmed to its worker when the log has committed what follows.
+ * a wait. A result is confirmed to its worker when the log has committed that decision.
  */
 final class Results {
   private final Desk desk;
@@ -87,7 +87,7 @@ final class Results {
   }
 
   /**
-   * Writes what follows from the result of a handler.
+   * Writes a retry or the end of the task, depending on the handler's result.
    *
    * @param then runs when that is committed
    */

@@ -125,14 +125,14 @@ final class TaskQueue {
     limited.tick(now);
   }
 
-  /** Lets the tasks that have waited for this one continue, and returns its permit. */
+  /** Releases the permit of an ended task, and unblocks the tasks that waited for its end. */
   void ended(TaskRecord task) {
     pinned.remove(task.id());
     limited.ended(task.id());
     blocked.ended(task).forEach(this::addIfWaiting);
   }
 
-  /** Lets the tasks find their workers again, because other workers may take them now. */
+  /** Matches the waiting tasks with workers again, because other workers may take them now. */
   void updateWorkers(List<WorkerAccount> present, HashPlacement ring) {
     waiting.updateWorkers(present, ring);
   }

@@ -47,7 +47,7 @@ final class Waiters {
     }
   }
 
-  /** Answers the calls for an open task whose time is over. */
+  /** Answers the calls that have timed out while waiting for an open task. */
   void answerOverdue(TaskView task, long now) {
     List<Waiter> all = byTask.get(task.record().id());
     if (all != null) {

@@ -58,8 +58,8 @@ final class WaitingTasks {
   private record LineKey(Requirement requirement, Optional<WorkerAccount> owner) {}
 
   /**
-   * Lines without tasks are dropped when the number of lines exceeds twice the number after the
-   * last cleanup by this much.
+   * Empty lines are dropped when there are more than {@code 2 * n + MORE_LINES} lines, where n is
+   * the number of lines after the last cleanup.
    */
   private static final int MORE_LINES = 1_000;
 
@@ -75,7 +75,7 @@ final class WaitingTasks {
   private int maxLines = MORE_LINES;
 
   /**
-   * @param isPaused returns whether tasks of a kind may get no worker
+   * @param isPaused returns whether a kind is paused, so that its tasks must not get a worker
    */
   WaitingTasks(HashPlacement ring, Predicate<String> isPaused) {
     this.isPaused = isPaused;
@@ -173,7 +173,9 @@ final class WaitingTasks {
         .map(line -> line.tasks.remove().id());
   }
 
-  /** Removes a task, and returns whether it waited for a worker and may have one. */
+  /**
+   * Removes a task from its line unless its kind is paused. Returns whether the task was removed.
+   */
   boolean remove(String id, Bytes requirement) {
     Requirement wanted = requirement(requirement);
     return !isPaused.test(wanted.kind())
