@@ -34,6 +34,9 @@ import java.util.TreeSet;
  * members that heartbeats do not observe. Not thread-safe.
  */
 public final class PartitionJudge {
+  /** The usual time between two inputs while the judge is not {@linkplain #isSettled settled}. */
+  public static final long INTERVAL_MILLIS = 300;
+
   /**
    * A member that answers heartbeats, but not the cluster, is removed after this many times {@code
    * agreementMillis}.
@@ -109,7 +112,7 @@ public final class PartitionJudge {
   private Set<PeerId> side = Set.of();
   private Verdict verdict = Verdict.NOT_JUDGED;
 
-  /** When {@link #side}, the registry or the cluster last changed. */
+  /** When {@link #side}, the registry or the cluster last changed, or when a pause last ended. */
   private long changedAtMillis;
 
   /** When this peer was last on the majority side. */
@@ -136,8 +139,8 @@ public final class PartitionJudge {
   }
 
   /**
-   * Judges the situation. Call it whenever something has changed, and regularly unless {@link
-   * #isSettled}.
+   * Judges the situation. Call it whenever something has changed, and every {@link
+   * #INTERVAL_MILLIS} unless {@link #isSettled}.
    */
   public List<Effect> handle(Input input) {
     observe(input);
@@ -204,7 +207,9 @@ public final class PartitionJudge {
       changed |= !found.equals(side);
       side = found;
     }
-    if (changed) {
+    // A paused peer has observed nothing, so it cannot say that nothing has changed.
+    boolean wasPaused = input.nowMillis() - latest.nowMillis() > INTERVAL_MILLIS + agreementMillis;
+    if (changed || wasPaused) {
       changedAtMillis = input.nowMillis();
     }
     latest = input;

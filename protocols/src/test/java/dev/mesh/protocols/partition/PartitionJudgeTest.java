@@ -80,6 +80,15 @@ class PartitionJudgeTest {
   }
 
   @Test
+  void waitsForAgreementAgainAfterItsOwnPause() {
+    at(1);
+    unheard("a", "c");
+    at(10);
+    assertEquals(List.of(), at(5000));
+    assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(6000));
+  }
+
+  @Test
   void keepsANewcomerUntilHeartbeatsObserveIt() {
     members = peers("a", "b", "c", "f");
     at(1);
@@ -193,7 +202,9 @@ class PartitionJudgeTest {
   void removesOneMemberThatOnlyTheClusterHasLostForLong() {
     unreachable = peers("b", "c");
     at(1);
-    assertEquals(List.of(), at(10_000));
+    for (long now = 500; now <= 10_000; now += 500) {
+      assertEquals(List.of(), at(now));
+    }
     assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(10_001));
   }
 

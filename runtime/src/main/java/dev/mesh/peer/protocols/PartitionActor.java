@@ -42,7 +42,7 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
    * How often to judge while a time-out may change the verdict. Much shorter than the judge's
    * time-outs.
    */
-  private static final Duration JUDGE_EVERY = Duration.ofMillis(300);
+  private static final Duration JUDGE_EVERY = Duration.ofMillis(PartitionJudge.INTERVAL_MILLIS);
 
   /** How often to judge otherwise. An update triggers a judgement at once. */
   private static final Duration JUDGE_SETTLED_EVERY = Duration.ofSeconds(3);
