@@ -17,7 +17,11 @@ public final class SessionExpiry {
   /** The usual time between two calls of {@link #overdue}. */
   public static final long INTERVAL_MILLIS = 250;
 
-  private record Seen(long timeoutMillis, long renewals, long at) {}
+  private record Seen(long timeoutMillis, long renewals, long at) {
+    Seen later(long millis) {
+      return new Seen(timeoutMillis, renewals, at + millis);
+    }
+  }
 
   private final Map<String, Seen> sessions = new HashMap<>();
 
@@ -53,12 +57,10 @@ public final class SessionExpiry {
    * sessions then get the missed time back, up to their whole time-out.
    */
   public synchronized List<LockCommand> overdue(long now) {
-    long lateMillis = now - checkedAt.orElse(0L) - INTERVAL_MILLIS;
+    long lateMillis = checkedAt.map(last -> now - last - INTERVAL_MILLIS).orElse(Long.MAX_VALUE);
     checkedAt = Optional.of(now);
     if (lateMillis > INTERVAL_MILLIS) {
-      sessions.replaceAll(
-          (id, it) ->
-              new Seen(it.timeoutMillis(), it.renewals(), Math.min(now, it.at() + lateMillis)));
+      sessions.replaceAll((id, it) -> it.later(Math.min(lateMillis, now - it.at())));
     }
     List<LockCommand> overdue = new ArrayList<>();
     sessions.forEach(
