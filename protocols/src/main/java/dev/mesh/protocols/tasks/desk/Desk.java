@@ -40,6 +40,7 @@ import java.util.function.Predicate;
  *
  * <ul>
  *   <li>what a call does: {@link CallHandler};
+ *   <li>whether a new task is accepted: {@link Submissions};
  *   <li>what a task waits for: {@link TaskQueue};
  *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
  *       mesh;
@@ -109,6 +110,7 @@ public final class Desk {
   private final DeskSettings settings;
   private final TaskQueue queue;
   private final Awards awards;
+  private final Replies replies;
   private final CallHandler calls;
   private final Results results;
   private final WorkerAccounts workers = new WorkerAccounts();
@@ -136,7 +138,9 @@ public final class Desk {
     this.queue = new TaskQueue(this, state, ring);
     this.awards = new Awards(this, state, queue, settings.lostAfterMillis());
     this.results = new Results(this, state, queue, settings, random);
-    this.calls = new CallHandler(this, state, settings.maxOpenBytes(), queue, awards, results);
+    this.replies = new Replies(state, queue, awards);
+    this.calls =
+        new CallHandler(this, state, settings.maxOpenBytes(), queue, awards, results, replies);
     restore(TaskRecord::isHeld, queue::restoreHeld);
     restore(task -> !task.isHeld(), queue::add);
   }
@@ -270,7 +274,7 @@ public final class Desk {
   /** Returns the answers, orders and other work that have accumulated since the last call. */
   public Output takeOutput() {
     return new Output(
-        calls.takeAnswers(), workers.takeOrders(), calls.takeLookups(), results.takeRuns());
+        replies.takeAnswers(), workers.takeOrders(), replies.takeLookups(), results.takeRuns());
   }
 
   // ---- calls
@@ -293,7 +297,7 @@ public final class Desk {
 
   /** Returns the error message for an id that another task has. */
   public static String conflict(String id) {
-    return CallHandler.conflict(id);
+    return Submissions.conflict(id);
   }
 
   // ---- placement
