@@ -5,10 +5,13 @@ import dev.mesh.cli.bench.BenchCounter;
 import dev.mesh.cli.bench.BenchServer;
 import dev.mesh.cli.client.Console;
 import dev.mesh.lock.Session;
+import dev.mesh.lock.service.LockService;
 import dev.mesh.node.MeshNode;
+import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreExtension;
+import dev.mesh.protocols.raft.Role;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.task.Task;
 import java.io.IOException;
@@ -56,6 +59,9 @@ final class BenchPeerCommand extends UpCommand {
       description = "Serve locks instead: one for each session, or one for all.")
   private LockUse locks;
 
+  @Option(names = "--lock-role", description = "Serve locks only in this role of the lock group.")
+  private Role lockRole = Role.LEADER;
+
   @Override
   void onStarted(MeshNode node) {
     Mesh mesh = node.mesh().orElseThrow();
@@ -78,9 +84,21 @@ final class BenchPeerCommand extends UpCommand {
   private BenchServer.Service service(Mesh mesh, Replicated counter) {
     if (locks != null) {
       Queue<Session> idle = new ConcurrentLinkedQueue<>();
-      return request -> lockOnce(mesh, idle);
+      return request ->
+          hasLockRole(mesh.state())
+              ? lockOnce(mesh, idle)
+              : mesh.session().thenApply(createsTheGroup -> BenchServer.FAILED);
     }
     return taskSteps == null ? commands(counter) : tasks(mesh, taskSteps);
+  }
+
+  private boolean hasLockRole(PeerState state) {
+    return state
+        .directory()
+        .groupNamed(LockService.GROUP)
+        .flatMap(state::group)
+        .filter(group -> group.role() == lockRole)
+        .isPresent();
   }
 
   /** Acquires and releases a lock, under a session that no other request uses meanwhile. */

@@ -28,14 +28,21 @@ public final class BenchLocksCommand implements Callable<Integer> {
           "Let all sessions want the same lock, and measure the time from one holder to the next.")
   private boolean contended;
 
+  @Option(
+      names = "--follower",
+      description = "Ask at a follower of the lock group instead of its leader.")
+  private boolean follower;
+
   @Override
   public Integer call() {
     options.check(spec);
-    options.payload = 1; // BenchServer answers an empty request with its fsync count
-    try (BenchMesh mesh = new BenchMesh("", "--locks", contended ? "CONTENDED" : "SEPARATE")) {
+    options.payload = 1; // an empty request would ask for the number of fsyncs
+    String use = contended ? "CONTENDED" : "SEPARATE";
+    String role = follower ? "FOLLOWER" : "LEADER";
+    try (BenchMesh mesh = new BenchMesh("", "--locks", use, "--lock-role", role)) {
       mesh.start();
       SteadyRun.Outcome outcome =
-          new SteadyRun(mesh, () -> mesh.awaitPort(0), options.payload)
+          new SteadyRun(mesh, () -> mesh.awaitPort(mesh.awaitServingPeer()), options.payload)
               .measure(options.outstanding, options.duration());
       if (contended) {
         outcome.costs().put("handOverMicros", 1e6 / outcome.counted().perSecond());

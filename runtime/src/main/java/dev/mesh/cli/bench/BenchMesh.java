@@ -85,8 +85,8 @@ final class BenchMesh implements AutoCloseable {
     return mesh;
   }
 
-  /** Finds the leader of the counter's group: the peer that can commit a command. */
-  int awaitLeader() {
+  /** Finds a peer that carries out requests. For the counter, only its leader does. */
+  int awaitServingPeer() {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_TIMEOUT.toNanos()) {
       for (int peer = 0; peer < REPLICAS; peer++) {

@@ -58,7 +58,8 @@ public final class BenchRaftCommand implements Callable<Integer> {
   }
 
   private SteadyRun run(BenchMesh mesh) {
-    return new SteadyRun(mesh, () -> mesh.port(mesh.awaitLeader()).orElseThrow(), options.payload);
+    return new SteadyRun(
+        mesh, () -> mesh.port(mesh.awaitServingPeer()).orElseThrow(), options.payload);
   }
 
   /** Checks that the state machine applied each acknowledged command exactly once. */
@@ -88,7 +89,7 @@ public final class BenchRaftCommand implements Callable<Integer> {
     run(mesh).warmUp(FAILOVER_WARM_UP_OUTSTANDING);
     List<Long> millis = new ArrayList<>();
     for (int kill = 0; kill < KILLS; kill++) {
-      int leader = mesh.awaitLeader();
+      int leader = mesh.awaitServingPeer();
       millis.add(killAndCommit(mesh, leader));
       mesh.restart(leader);
     }

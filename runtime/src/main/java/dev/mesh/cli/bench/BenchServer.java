@@ -24,14 +24,14 @@ import java.util.function.LongSupplier;
  * A request without a body asks for the number of fsyncs that this peer has done.
  */
 public final class BenchServer {
-  static final long FAILED = -1;
+  public static final long FAILED = -1;
   static final int REQUEST_HEADER = Integer.BYTES + Long.BYTES;
   static final int ANSWER = 2 * Long.BYTES;
 
   /** Carries out a request. */
   @FunctionalInterface
   public interface Service {
-    /** Completes with a number above 0. */
+    /** Completes with a number above 0, or with {@link #FAILED}. */
     CompletionStage<Long> handle(Bytes body);
   }
 
