@@ -130,12 +130,8 @@ final class GroupCommit implements AutoCloseable {
   }
 
   private void scheduleLater() {
-    try {
-      CompletableFuture.delayedExecutor(DiskSpace.RETRY_MILLIS, TimeUnit.MILLISECONDS, writer)
-          .execute(this::schedule);
-    } catch (RejectedExecutionException closed) {
-      // close() has run the callbacks
-    }
+    CompletableFuture.delayedExecutor(DiskSpace.RETRY_MILLIS, TimeUnit.MILLISECONDS, writer)
+        .execute(this::schedule);
   }
 
   /** Returns why writes are refused, or null. The caller holds the lock. */

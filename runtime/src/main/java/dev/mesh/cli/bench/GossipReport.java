@@ -68,12 +68,11 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
     OptionalInt most = rounds();
     lines.add(
         format(
-            "The slowest of %2$d updates reached all peers in %1$s rounds; log2 n is %3$.1f, 1.5"
-                + " log2 n + 3 is %4$.1f",
-            most.isPresent() ? Integer.toString(most.getAsInt()) : "more than " + MAX_ROUNDS,
+            "The slowest of %d updates reached all peers in %s rounds; the bound is %.1f (1.5 log2 n + 3, with log2 n = %.1f)",
             spreads.size(),
-            log2(),
-            bound()));
+            most.isPresent() ? Integer.toString(most.getAsInt()) : "more than " + MAX_ROUNDS,
+            bound(),
+            log2()));
     Table traffic = new Table("sent per peer and round", "messages", "bytes");
     row(traffic, "without updates", quiet);
     row(traffic, "while updates spread", spreading());
