@@ -46,6 +46,9 @@ public final class HttpServer {
 
   private static final long CHECK_MILLIS = 20;
 
+  /** Further clients wait. Watches may take half of these, see {@code mesh.memory.max-watches}. */
+  private static final int MAX_CONNECTIONS = 4096;
+
   private final ActorSystem system;
   private final ServerBinding binding;
 
@@ -174,6 +177,8 @@ public final class HttpServer {
                 Map.entry("pekko.actor.default-dispatcher.thread-pool-executor.fixed-pool-size", 2),
                 Map.entry("pekko.scheduler.implementation", "dev.mesh.node.TicklessScheduler"),
                 Map.entry("pekko.http.server.server-header", "mesh"),
+                Map.entry("pekko.http.server.max-connections", MAX_CONNECTIONS),
+                Map.entry("pekko.http.server.backlog", MAX_CONNECTIONS),
                 Map.entry("pekko.http.server.raw-request-uri-header", "on"),
                 Map.entry("pekko.http.server.request-timeout", timeout.toMillis() + "ms"),
                 Map.entry("pekko.http.server.idle-timeout", 2 * timeout.toMillis() + "ms"),

@@ -10,11 +10,15 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.events.PeerMode;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -59,6 +63,22 @@ class HttpServerTest extends RouteTest {
     HttpResponse<String> response = answer.get(90, TimeUnit.SECONDS);
     assertEquals(503, response.statusCode());
     assertFalse(json(response).path("outcomeKnown").asBoolean(true), response.body());
+  }
+
+  @Test
+  void answersWhileEveryAllowedWatchHoldsAConnection() throws Exception {
+    int watches = ConfigFactory.defaultReference().getInt("mesh.memory.max-watches");
+    List<Socket> connections = new ArrayList<>();
+    try {
+      while (connections.size() < watches) {
+        connections.add(new Socket(InetAddress.getLoopbackAddress(), peer.port()));
+      }
+      assertEquals(200, send("GET", "/v1/health", "").statusCode());
+    } finally {
+      for (Socket connection : connections) {
+        connection.close();
+      }
+    }
   }
 
   @Test

@@ -20,7 +20,7 @@ public final class ServerSentEvents {
   private static final ContentType TYPE = ContentTypes.parse("text/event-stream");
 
   /** Proxies close silent connections, typically after 30 to 60 seconds. */
-  private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+  private static final Duration KEEP_ALIVE = Duration.ofSeconds(25);
 
   private static final ByteString EMPTY_COMMENT = ByteString.fromString(":\n\n");
 
