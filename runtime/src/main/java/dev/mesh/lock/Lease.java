@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionStage;
 public interface Lease extends AutoCloseable {
   /**
    * Returns the fencing token, which is greater than the tokens of all earlier holders. A system
-   * that the holder writes to should refuse every token smaller than the greatest that it has seen:
-   * only that keeps out a holder which froze just before a write.
+   * that the holder writes to should refuse every token smaller than one it has already seen.
+   * Nothing else stops a holder that froze just before a write.
    */
   long token();
 

@@ -6,9 +6,9 @@ import dev.mesh.protocols.Bytes;
  * One of the states in a {@link CompositeMachine}. Like a {@link StateMachine} it is deterministic.
  * All methods except {@link #answer} are called by the machine's thread.
  *
- * <p>Each part has a fixed number from 0 to 15. All its commands, queries and keys begin with a
- * byte that has this number in its high four bits, so that parts can share a log and a store. The
- * meaning of the low four bits is up to the part.
+ * <p>Each part has a fixed number from 0 to 15. All its commands, queries and keys have this number
+ * in the high four bits of their first byte. Several parts can therefore share a log and a store.
+ * The meaning of the low four bits is up to the part.
  */
 public interface MachinePart {
   /** The largest number that a part may have. */

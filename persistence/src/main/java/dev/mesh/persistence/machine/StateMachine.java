@@ -40,8 +40,9 @@ public interface StateMachine {
   }
 
   /**
-   * Asks a machine that stores its state only now and then to do so, because the log has become
-   * long. Does nothing if the machine is already storing its state. May be called often.
+   * Asks the machine to store its state, because the log has become long. This matters only to a
+   * machine that does not store every change. Does nothing if the machine is already storing its
+   * state. May be called often.
    *
    * @param pressing whether the group will soon refuse commands until the state is stored
    */

@@ -14,8 +14,8 @@ import org.apache.pekko.actor.Extension;
  *
  * <p>Beyond the capacity the least recently used claim is dropped. The next write of that actor
  * then claims its persistence id again; the sequence numbers still protect its events. Two actors
- * of one system with the same persistence id share a claim, and only the writer in their appends
- * tells them apart.
+ * of one system with the same persistence id share a claim. Their appends differ only in the writer
+ * id.
  */
 final class Claims implements Extension {
   private static final int CAPACITY = 200_000;

@@ -136,8 +136,8 @@ public final class ReplicatedReadJournal
 
   /**
    * Returns the present and future events of an entity type and a range of slices. The events of
-   * one group, and so those of one actor, come in the order in which they were committed. Offsets
-   * are {@link SliceOffset}s.
+   * one group come in commit order. All events of an actor are in one group. Offsets are {@link
+   * SliceOffset}s.
    *
    * @throws IllegalArgumentException if the offset is from another journal or the range is invalid
    */

@@ -10,8 +10,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The store of an actor system: the one that its owner passed to {@link #use}, or else the one in
- * {@code mesh.data-dir}, which is opened at first use and released when the system ends.
+ * The store of an actor system. The system's owner can pass a store to {@link #use}. Otherwise, the
+ * store in {@code mesh.data-dir} is opened at first use and released when the system ends.
  * Thread-safe.
  */
 public final class StoreExtension implements Extension {

@@ -14,9 +14,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The decisions that a group of peers replicates. The table needs only that all replicas apply the
- * same commands in the same order, so any consensus protocol can carry it. A finished decision
- * stays until a new one needs its room. Not thread-safe.
+ * The decisions that a group of peers replicates. The table works with any consensus protocol that
+ * gives all replicas the same commands in the same order. A finished decision stays until a new one
+ * needs its room. Not thread-safe.
  */
 public final class DecisionTable {
   static final int MAX_DECISIONS = 10_000;

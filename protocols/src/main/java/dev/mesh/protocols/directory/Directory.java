@@ -125,9 +125,9 @@ public record Directory(
   }
 
   /**
-   * Returns why {@code peer} must not vote or acknowledge entries; empty if it may. The reason is
-   * that its data folder is an older copy, which lacks votes and entries that the peer has
-   * acknowledged, or that another peer has replaced it.
+   * Returns why {@code peer} must not vote or acknowledge entries; empty if it may. Either another
+   * peer has replaced it, or its data folder is an older copy that lacks acknowledged votes and
+   * entries.
    *
    * @param stamp the current stamp of the peer's folder
    */

@@ -10,7 +10,8 @@
  *   <li>{@link dev.mesh.protocols.directory.Diagnosis}, {@link
  *       dev.mesh.protocols.directory.DecommissionProgress} and {@link
  *       dev.mesh.protocols.directory.ForgetImpact} answer an operator's questions: what is wrong,
- *       can this peer still leave in order, and what is lost with these peers.
+ *       whether a leaving peer can still hand over its replicas, and which data may be lost if some
+ *       peers never return.
  *   <li>{@link dev.mesh.protocols.directory.FolderStamp} detects that a data folder was restored
  *       from an older copy.
  * </ul>

@@ -17,9 +17,14 @@ import java.util.Set;
  * registered peers. Until then, it greets all contacts and asks for answers. A settled peer greets
  * a few random contacts at each tick.
  *
- * <p>Where a rule is: which peers are refused in {@link HelloRules}; when to join, form or leave a
- * cluster in {@link ClusterEntry}; which contacts are kept in {@link Contacts}; which generation of
- * the mesh to follow in {@code compareGenerations}.
+ * <p>Where to find each rule:
+ *
+ * <ul>
+ *   <li>which peers are refused: {@link HelloRules};
+ *   <li>when to join, form or leave a cluster: {@link ClusterEntry};
+ *   <li>which contacts are kept: {@link Contacts};
+ *   <li>which generation of the mesh to follow: {@code compareGenerations}.
+ * </ul>
  *
  * <p>Not thread-safe. Bounds: {@value Contacts#MAX} contacts, {@value #MAX_HELLOS} messages at a
  * tick, {@value Hello#MAX_CONTACTS} contacts in a message.

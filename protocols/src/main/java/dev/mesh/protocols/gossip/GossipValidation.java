@@ -17,8 +17,8 @@ final class GossipValidation {
   private GossipValidation() {}
 
   /**
-   * Checks a message as a whole. The items of {@link GossipMessage.Updates} are checked one by one,
-   * so that one faulty item does not hold up the others.
+   * Checks a message as a whole. For {@link GossipMessage.Updates}, checks only the size. The
+   * caller checks each item separately, so that one faulty item does not hold up the others.
    */
   static Optional<String> fault(GossipMessage message) {
     if (message instanceof GossipMessage.Branches it) {
@@ -34,7 +34,10 @@ final class GossipValidation {
     return Optional.empty();
   }
 
-  /** Only a single part may exceed the largest message size, because it cannot be split. */
+  /**
+   * Checks the total size. A message with just one part may exceed the limit, because a part cannot
+   * be split.
+   */
   private static <T> Optional<String> sizeFault(List<T> parts, ToIntFunction<? super T> weight) {
     long bytes = parts.stream().mapToLong(weight::applyAsInt).sum();
     return parts.size() > 1 && bytes > GossipSettings.MAX_MESSAGE_BYTES
@@ -81,8 +84,9 @@ final class GossipValidation {
   }
 
   /**
-   * Checks an entry of an application. An entry from the future is only the writer's fault: other
-   * peers, whose clocks may be closer to the writer's, pass it on in good faith.
+   * Checks an entry of an application. A timestamp too far in the future counts as a fault only if
+   * the sender wrote the entry. Other peers may forward the entry in good faith, because their
+   * clocks may be closer to the writer's.
    */
   static Optional<String> fault(AppEntry entry, PeerId from, EntryLimits limits, long nowMillis) {
     Version version = entry.stamp().version();

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * One lock. Claims are granted in the order of their requests: a claim waits if another one waits
- * before it, even if there are permits for it. So nobody starves.
+ * One lock. Claims are granted in the order of their requests: a claim never overtakes a waiting
+ * claim, even if enough permits are free. So nobody starves.
  */
 final class Lock {
   /** The number of permits, which is fixed while the lock is in use. */

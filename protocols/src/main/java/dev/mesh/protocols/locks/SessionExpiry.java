@@ -53,8 +53,8 @@ public final class SessionExpiry {
 
   /**
    * Returns the commands that end the overdue sessions. A late call means that this process has
-   * paused, so that renewals may wait in its queues, or that it has just begun to lead. All
-   * sessions then get the missed time back, up to their whole time-out.
+   * paused or has just begun to lead, and may not have seen the latest renewals. All sessions then
+   * get the missed time back, up to their whole time-out.
    */
   public synchronized List<LockCommand> overdue(long now) {
     long lateMillis = checkedAt.map(last -> now - last - INTERVAL_MILLIS).orElse(Long.MAX_VALUE);

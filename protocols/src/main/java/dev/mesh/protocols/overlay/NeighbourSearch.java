@@ -10,8 +10,8 @@ import java.util.Set;
 
 /**
  * Chooses the candidates that a peer asks to become neighbours, and keeps them until they answer. A
- * peer looks for three kinds of neighbours: closer ones on the ring, more if it has too few, and
- * one in another zone if too many are in its own.
+ * peer looks for a new neighbour in three cases: a candidate is closer on the ring, the peer has
+ * too few neighbours, or too many neighbours are in the peer's own zone.
  */
 final class NeighbourSearch {
   /**

@@ -185,9 +185,9 @@ public final class Overlay {
   }
 
   /**
-   * Exchanges sightings with another peer, alternately with a random one, which mixes the
-   * candidates of all peers, and with a neighbour on the ring, which helps both to find their
-   * places.
+   * Exchanges sightings with a random peer and a ring neighbour in turn. The random exchange mixes
+   * the candidates of all peers. The exchange with the neighbour helps both peers to find their
+   * places on the ring.
    */
   private void startShuffle() {
     Optional<Candidate> far = candidates.sample(it -> true);

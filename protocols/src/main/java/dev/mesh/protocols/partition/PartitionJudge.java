@@ -252,9 +252,9 @@ public final class PartitionJudge {
   }
 
   /**
-   * Returns the members that the majority side has lost. If there are none, but the cluster has
-   * reported unreachable members for a long time, returns one of those: such a member answers
-   * heartbeats and nothing else, and the cluster admits nobody until it is removed.
+   * Returns the members that the majority side has lost. If there are none, returns one member that
+   * the cluster has long reported as unreachable, if any. Such a member answers heartbeats and
+   * nothing else, and the cluster admits nobody until it is removed.
    */
   private Set<PeerId> membersToRemove() {
     if (!isOnMajoritySide()) {

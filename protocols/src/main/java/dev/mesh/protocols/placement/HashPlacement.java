@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * Chooses the owner of the task's id on the ring: the first candidate after the id. If the owner is
- * busy, the task waits for it, so that its place depends only on its id and the set of candidates.
+ * busy, the task waits. Placement thus depends only on the task's id and the set of candidates.
  */
 public final class HashPlacement implements PlacementRule {
   private final Ring ring;

@@ -89,9 +89,9 @@ final class Election {
   }
 
   /**
-   * Returns whether this replica may stand for election. A voter may. A replica whose removal is
-   * not known to be committed may too, since it may be the only one that can commit the removal
-   * (thesis §4.2.2). A replica that is about to stop may not.
+   * Returns whether this replica may stand for election. A voter may. A removed replica may also
+   * campaign until it knows that its removal is committed, because no other replica may be able to
+   * commit the removal (thesis §4.2.2). A replica that is about to stop may not.
    */
   boolean mayCampaign() {
     boolean counts =
@@ -133,8 +133,8 @@ final class Election {
   }
 
   /**
-   * Starts an election in a new term. The candidate's vote for itself is a message to itself, so
-   * that it counts like any other vote: only once it is on disk, and only from a voter.
+   * Starts an election in a new term. The candidate sends its own vote to itself as a message. The
+   * usual rules then apply: the vote must be on disk, and must come from a voter.
    */
   private void campaign(boolean transfer) {
     state.enterTerm(state.term() + 1);

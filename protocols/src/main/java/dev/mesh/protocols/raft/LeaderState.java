@@ -97,8 +97,8 @@ final class LeaderState {
   }
 
   /**
-   * Returns whether an answer counts: it must come from the replica that this leader replicates to,
-   * and that replica must not have lost entries that it has acknowledged.
+   * Returns whether an answer counts: the sender must be the follower's current replica, and must
+   * not have lost acknowledged entries.
    */
   boolean countsAnswersOf(PeerId peer, long incarnation) {
     Progress progress = followers.get(peer);
@@ -183,8 +183,8 @@ final class LeaderState {
 
   /**
    * Looks for the last entry that both logs share. The follower's hint lets the leader skip a whole
-   * term at a time (§5.3): if the leader has entries of the follower's conflicting term, it tries
-   * after the last of them.
+   * term at a time (§5.3): if the leader has entries of the follower's conflicting term, the next
+   * append begins after the last such entry.
    */
   void rejected(PeerId from, Message.AppendRejected answer) {
     Progress progress = followers.get(from);

@@ -102,8 +102,8 @@ public final class Reputation {
   }
 
   /**
-   * Returns the opinions that this peer shares: its own experience, without hearsay, of the peers
-   * that it has seen last. Scores are rounded to hundredths.
+   * Returns the opinions that this peer shares: its first-hand experience of the most recently seen
+   * peers. Scores are rounded to hundredths.
    */
   public Map<PeerId, Double> opinions(long now) {
     fade(now);

@@ -9,8 +9,8 @@ import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.Bytes;
 
 /**
- * A call from this JVM to a group. The call is also the future that its caller waits for: there are
- * very many calls, so each is one object. Thread-safe.
+ * A call from this JVM to a group. The call is also the future that its caller waits for: this
+ * saves an allocation for each call. Thread-safe.
  */
 public final class LocalCall extends OpenCalls.Call<Applied>
     implements GroupRouter.Command, ClientRequests.Caller {

@@ -6,9 +6,10 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Takes the place of an actor that starts only after other peers may send to it; {@link PeerRefs}
- * says why its address must exist before. Once the actor has started, the proxy forwards messages
- * to it. Earlier messages are dropped, because all protocols repeat theirs. Thread-safe.
+ * Stands in for an actor that starts late, when other peers may already be sending to it. {@link
+ * PeerRefs} explains why the actor's path must exist before the first message arrives. Once the
+ * actor has started, the proxy forwards messages to it. Earlier messages are dropped, because all
+ * protocols repeat theirs. Thread-safe.
  */
 public final class ActorProxy<T> {
   private volatile ActorRef<T> target; // null until the actor has started

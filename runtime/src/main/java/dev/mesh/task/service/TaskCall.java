@@ -17,8 +17,8 @@ final class TaskCall extends OpenCalls.Call<Answer> {
   private volatile Optional<String> refusal = Optional.empty();
 
   /**
-   * @param givenUp runs on any thread when the call has failed for its caller, so that it is not
-   *     repeated
+   * @param givenUp runs on any thread when the caller has been told of a failure, and stops the
+   *     retries
    */
   TaskCall(Call call, Consumer<TaskCall> givenUp) {
     this.call = call;

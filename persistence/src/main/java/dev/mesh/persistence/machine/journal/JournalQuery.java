@@ -9,7 +9,7 @@ import org.apache.pekko.persistence.typed.PersistenceId;
 
 /**
  * A query of the journal, answered by one replica. Long answers are read in pages. A page ends at
- * its limit, but it contains at least one item if there is one, even if that item is larger.
+ * its limit, except that the first item is always included.
  */
 public sealed interface JournalQuery {
   /** Part 0 of a group's machine, format 1. */

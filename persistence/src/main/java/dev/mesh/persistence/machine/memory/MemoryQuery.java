@@ -11,8 +11,7 @@ import java.util.Optional;
 
 /**
  * A query of the shared memory, answered by one replica. Long answers are read in pages. A page
- * ends at its limit, but it contains at least one item if there is one, even if that item is
- * larger.
+ * ends at its limit, except that the first item is always included.
  */
 public sealed interface MemoryQuery {
   /** Part 1, format 1. */

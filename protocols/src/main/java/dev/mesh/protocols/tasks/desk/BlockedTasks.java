@@ -16,10 +16,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The tasks that wait for others to end, because these are their {@link Predecessors} or because
- * their handler waits for them. A task may start when all of its predecessors have completed. If
- * one of them ends in another way, the task fails without a run, or it runs if its submitter has
- * chosen that.
+ * The tasks that wait for other tasks to end. A task can wait for its {@link Predecessors}, or for
+ * a task that its handler has started. A task may start when all of its predecessors have
+ * completed. If a predecessor ends without completing, the task fails, unless the submitter has
+ * asked to run it anyway.
  *
  * <p>The {@link LedgerState} accepts a task only after its predecessors. A predecessor that the
  * ledger no longer knows therefore ended long ago, and counts as completed: if it had failed, the

@@ -30,8 +30,8 @@ final class WorkerAccounts {
   }
 
   /**
-   * Opens an account for the sender of a report if it has none, or only one from before its
-   * restart. A sender without a bid is asked for its bid first.
+   * Opens an account for the sender of a report, if the sender is new or has restarted. A sender
+   * without a bid is asked for its bid first.
    *
    * @return whether there is a new account
    */

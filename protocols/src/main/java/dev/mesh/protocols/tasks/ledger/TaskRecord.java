@@ -19,8 +19,8 @@ import java.util.Optional;
  *     as a new submission, here and in {@code submittedAt}
  * @param award the latest award; empty before the first
  * @param tries the failures and losses so far
- * @param steps the steps that its handler has finished; without their results once the task has
- *     ended, unless it has failed
+ * @param steps the steps that its handler has finished; only open and failed tasks keep the results
+ *     of their steps
  * @param end empty while the task is open
  */
 public record TaskRecord(
