@@ -114,18 +114,22 @@ class JobTest {
 
   @Test
   void failsWithoutPeersWhenItsPatienceIsOver() {
-    record.atEnd(
-        1,
-        () -> {
-          first.close();
-          second.close();
-        });
+    Iterator<ObjectNode> tasks =
+        IntStream.range(0, 2 * Job.MAX_OPEN)
+            .mapToObj(
+                i -> {
+                  if (i == Job.MAX_OPEN) { // the job cannot submit the rest in the meantime
+                    first.close();
+                    second.close();
+                  }
+                  return task(i);
+                })
+            .iterator();
     Duration brief = Duration.ofMillis(300);
     CliException failure =
-        assertThrows(
-            CliException.class, () -> new Job(client(brief), brief, record).run(tasks(5_000)));
+        assertThrows(CliException.class, () -> new Job(client(brief), brief, record).run(tasks));
     assertEquals(ExitCode.NO_QUORUM, failure.exitCode());
-    assertTrue(record.ended.size() < 5_000);
+    assertTrue(record.ended.size() <= Job.MAX_OPEN);
   }
 
   private MeshClient client(Duration patience) {
@@ -134,9 +138,11 @@ class JobTest {
   }
 
   private static Iterator<ObjectNode> tasks(int count) {
-    return IntStream.range(0, count)
-        .mapToObj(i -> Console.MAPPER.createObjectNode().put("id", "t" + i).put("kind", "echo"))
-        .iterator();
+    return IntStream.range(0, count).mapToObj(JobTest::task).iterator();
+  }
+
+  private static ObjectNode task(int number) {
+    return Console.MAPPER.createObjectNode().put("id", "t" + number).put("kind", "echo");
   }
 
   private static final class RecordingListener implements Job.Listener {
