@@ -1,0 +1,74 @@
+package dev.mesh.protocols.swarm;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The paths that the agents of a swarm work on. Two reservations clash if they belong to different
+ * agents, their {@link PathPatterns} overlap, and at least one is exclusive. Reservations are
+ * advisory: they keep nobody from writing a file.
+ */
+public record Reservations(List<Reservation> all) {
+  public static final Reservations NONE = new Reservations(List.of());
+
+  static final int MAX = 500;
+
+  /** A path pattern that an agent has reserved until a time on the wall clock. */
+  public record Reservation(String agent, String path, boolean exclusive, long untilMillis) {
+    public Reservation {
+      path = PathPatterns.normalize(path);
+    }
+
+    boolean clashesWith(Reservation other) {
+      return !agent.equals(other.agent)
+          && (exclusive || other.exclusive)
+          && PathPatterns.overlap(path, other.path);
+    }
+  }
+
+  public Reservations {
+    all = List.copyOf(all);
+  }
+
+  /** Drops the reservations that have expired. */
+  public Reservations at(long nowMillis) {
+    return new Reservations(all.stream().filter(it -> it.untilMillis() > nowMillis).toList());
+  }
+
+  /** Returns the reservations that stand in the way of the wanted ones. */
+  public List<Reservation> clashes(List<Reservation> wanted) {
+    return all.stream().filter(held -> wanted.stream().anyMatch(held::clashesWith)).toList();
+  }
+
+  /**
+   * Adds all wanted reservations, or none if one clashes. A reservation replaces the agent's
+   * earlier one for the same path.
+   */
+  public Reservations reserve(List<Reservation> wanted) {
+    if (!clashes(wanted).isEmpty()) {
+      return this;
+    }
+    List<Reservation> more = new ArrayList<>(all);
+    for (Reservation next : wanted) {
+      more.removeIf(it -> it.agent().equals(next.agent()) && it.path().equals(next.path()));
+      more.add(next);
+    }
+    if (more.size() > MAX) {
+      throw new SwarmException(
+          "a swarm can have %d reservations; release some, or reserve whole folders"
+              .formatted(MAX));
+    }
+    return new Reservations(more);
+  }
+
+  /**
+   * Drops an agent's reservations for these paths, or all of its reservations if {@code paths} is
+   * empty.
+   */
+  public Reservations release(String agent, List<String> paths) {
+    List<String> named = paths.stream().map(PathPatterns::normalize).toList();
+    List<Reservation> rest = new ArrayList<>(all);
+    rest.removeIf(it -> it.agent().equals(agent) && (named.isEmpty() || named.contains(it.path())));
+    return new Reservations(rest);
+  }
+}

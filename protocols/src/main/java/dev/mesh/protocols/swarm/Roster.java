@@ -1,0 +1,67 @@
+package dev.mesh.protocols.swarm;
+
+import dev.mesh.protocols.Names;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The agents of a swarm.
+ *
+ * @param sessions the session of each agent, by the agent's name. The agent holds its tasks under
+ *     this session
+ */
+public record Roster(int maxAgents, Map<String, String> sessions) {
+  public static final int MAX_AGENTS = 200;
+  public static final Roster EMPTY = new Roster(MAX_AGENTS, Map.of());
+
+  private static final int MAX_NAME = 64;
+
+  /** The words that stand for agents in a list of recipients or voters. */
+  private static final Set<String> KEYWORDS = Set.of("all", "current");
+
+  public Roster {
+    sessions = Collections.unmodifiableSortedMap(new TreeMap<>(sessions));
+    if (maxAgents < Math.max(1, sessions.size()) || maxAgents > MAX_AGENTS) {
+      throw new SwarmException(
+          "maxAgents %d does not fit a swarm of %d agents; choose %d to %d"
+              .formatted(maxAgents, sessions.size(), Math.max(1, sessions.size()), MAX_AGENTS));
+    }
+  }
+
+  /** Returns the name of an agent or a swarm if it is valid, and throws otherwise. */
+  public static String checkName(String what, String name) {
+    if (!Names.isValid(name, MAX_NAME, "._-") || KEYWORDS.contains(name)) {
+      throw new SwarmException(
+          "'%.100s' cannot be the name of %s; use 1 to %d letters, digits, '.', '_' or '-', but not 'all' or 'current'"
+              .formatted(name, what, MAX_NAME));
+    }
+    return name;
+  }
+
+  public Optional<String> sessionOf(String agent) {
+    return Optional.ofNullable(sessions.get(agent));
+  }
+
+  /** Adds an agent. A member keeps the session that it has. */
+  public Roster admit(String agent, String session) {
+    Map<String, String> more = new HashMap<>(sessions);
+    more.putIfAbsent(agent, session);
+    if (more.size() > maxAgents) {
+      throw new SwarmException(
+          "the swarm is full with %d agents; raise maxAgents with swarm_init, or wait until an agent's lease ends"
+              .formatted(maxAgents));
+    }
+    return new Roster(maxAgents, more);
+  }
+
+  /** Removes the agents whose sessions have ended. */
+  public Roster without(Set<String> endedSessions) {
+    Map<String, String> rest = new HashMap<>(sessions);
+    rest.values().removeAll(endedSessions);
+    return new Roster(maxAgents, rest);
+  }
+}
