@@ -33,6 +33,8 @@
   <logger name="org.apache.pekko.remote.PhiAccrualFailureDetector" level="ERROR"/>
   <logger name="org.apache.pekko.io.TcpListener" level="OFF"/>
   <logger name="org.apache.pekko.persistence.Persistence" level="ERROR"/>
+  <logger name="io.modelcontextprotocol" level="ERROR"/>
+  <logger name="io.modelcontextprotocol.modern.server.McpServer" level="WARN"/>
   <root level="INFO">
     <appender-ref ref="stderr"/>
     <appender-ref ref="file"/>

@@ -16,7 +16,7 @@ import org.w3c.dom.NodeList;
 /** Keeps dependencies that only launched peers need away from embedding applications. */
 class DependenciesTest {
   @Test
-  void theCommandLineAndTheLoggerAreOptionalDependencies() throws Exception {
+  void theLibrariesOfLaunchedPeersAreOptionalDependencies() throws Exception {
     Document pom =
         DocumentBuilderFactory.newInstance()
             .newDocumentBuilder()
@@ -33,7 +33,16 @@ class DependenciesTest {
     for (int i = 0; i < optional.getLength(); i++) {
       groups.add(optional.item(i).getTextContent());
     }
-    assertEquals(Set.of("ch.qos.logback", "info.picocli", "org.hdrhistogram"), groups);
+    assertEquals(
+        Set.of(
+            "ch.qos.logback",
+            "info.picocli",
+            "io.micrometer",
+            "io.modelcontextprotocol.sdk",
+            "io.projectreactor",
+            "org.bouncycastle",
+            "org.hdrhistogram"),
+        groups);
   }
 
   @Test

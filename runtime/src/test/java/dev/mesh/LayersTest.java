@@ -13,10 +13,12 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.mesh.metrics.Prometheus;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.serialization.JsonValues;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.pattern.Patterns;
@@ -38,7 +40,7 @@ class LayersTest {
           .layer("node")
           .definedBy("dev.mesh.node..")
           .layer("http")
-          .definedBy("dev.mesh.http..")
+          .definedBy("dev.mesh.http..", "dev.mesh.mcp..")
           .layer("peer")
           .definedBy("dev.mesh", "dev.mesh.peer..")
           .layer("decisions")
@@ -86,13 +88,15 @@ class LayersTest {
           .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "http", "command line")
           // OpenCalls also ends HTTP requests when the peer stops; Failures unwraps exceptions.
           .ignoreDependency(
-              resideInAPackage("dev.mesh.http.."), belongToAnyOf(OpenCalls.class, Failures.class));
+              resideInAPackage("dev.mesh.http.."), belongToAnyOf(OpenCalls.class, Failures.class))
+          .ignoreDependency(
+              resideInAPackage("dev.mesh.mcp.."), belongToAnyOf(JsonValues.class, Failures.class));
 
   @ArchTest
   static final ArchRule httpUsesPublicInterfacesOnly =
       noClasses()
           .that()
-          .resideInAPackage("dev.mesh.http..")
+          .resideInAnyPackage("dev.mesh.http..", "dev.mesh.mcp..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("dev.mesh.peer..", "dev.mesh.groups..", "dev.mesh.protocols.raft..");
@@ -105,7 +109,20 @@ class LayersTest {
           .resideOutsideOfPackage("dev.mesh.cli..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("ch.qos.logback..", "picocli..", "org.HdrHistogram..");
+          .resideInAnyPackage(
+              "ch.qos.logback..", "picocli..", "org.HdrHistogram..", "org.bouncycastle..");
+
+  /** These are optional, too: only launched peers have an HTTP server. */
+  @ArchTest
+  static final ArchRule onlyTheServerUsesMcpAndMicrometer =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.mesh.mcp")
+          .and()
+          .doNotBelongToAnyOf(Prometheus.class)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.modelcontextprotocol..", "reactor..", "io.micrometer..");
 
   /**
    * A future that an actor or a timer completes must come from {@link OpenCalls}, which ends it

@@ -24,6 +24,7 @@ public final class Spelling {
   public static Optional<String> nearest(String name, Collection<String> known) {
     int most = Math.max(1, name.length() / 3);
     return known.stream()
+        .filter(candidate -> name.length() - candidate.length() <= most) // skips huge names quickly
         .filter(candidate -> distance(name, candidate) <= most)
         .min(
             Comparator.comparingInt((String candidate) -> distance(name, candidate))

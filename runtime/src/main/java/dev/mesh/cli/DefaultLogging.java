@@ -2,17 +2,20 @@ package dev.mesh.cli;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import org.slf4j.Logger;
 
 /**
  * The default logging of launched peers: the mesh's messages and the libraries' warnings, on
- * standard error. Client commands log nothing. Users may replace it with a file of their own, like
- * {@code config/logback.xml}.
+ * standard error. With {@code MESH_LOG_FORMAT=json} in the environment, each line is a JSON object.
+ * Client commands log nothing. Users may replace it with a file of their own, like {@code
+ * config/logback.xml}.
  *
  * <p>Logback finds this class as a service, also in applications that embed a peer. In such
  * applications, the class does nothing. The configuration is in Java, because Logback loads
@@ -31,9 +34,9 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     if (!enabled) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    Encoder<ILoggingEvent> encoder =
+        "json".equals(System.getenv("MESH_LOG_FORMAT")) ? json() : text();
     encoder.setContext(loggers);
-    encoder.setPattern("%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n");
     encoder.start();
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(loggers);
@@ -45,6 +48,23 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
+  private static Encoder<ILoggingEvent> text() {
+    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    encoder.setPattern("%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n");
+    return encoder;
+  }
+
+  private static Encoder<ILoggingEvent> json() {
+    JsonEncoder encoder = new JsonEncoder();
+    encoder.setWithFormattedMessage(true);
+    encoder.setWithMessage(false);
+    encoder.setWithArguments(false);
+    encoder.setWithContext(false);
+    encoder.setWithSequenceNumber(false);
+    encoder.setWithNanoseconds(false);
+    return encoder;
+  }
+
   private static void setLevels(LoggerContext loggers) {
     loggers.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
     loggers.getLogger("dev.mesh").setLevel(Level.INFO);
@@ -53,6 +73,9 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     loggers.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
     // This logger warns of every retry while a cluster forms, several times a second.
     loggers.getLogger("org.apache.pekko.remote.PhiAccrualFailureDetector").setLevel(Level.ERROR);
+    // These loggers warn of clients' mistakes, and of a feature that the tools do not use.
+    loggers.getLogger("io.modelcontextprotocol").setLevel(Level.ERROR);
+    loggers.getLogger("io.modelcontextprotocol.modern.server.McpServer").setLevel(Level.WARN);
     // "mesh up" reports a port that is in use.
     loggers.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
     // This logger warns that there is no default plugin, which the mesh does not need.

@@ -11,6 +11,8 @@ import dev.mesh.cli.coordination.LocksCommand;
 import dev.mesh.cli.coordination.ProposeCommand;
 import dev.mesh.cli.coordination.VoteCommand;
 import dev.mesh.cli.demo.DemoCommand;
+import dev.mesh.cli.security.KeysCommand;
+import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.task.CancelCommand;
 import dev.mesh.cli.task.PauseCommand;
 import dev.mesh.cli.task.RetryCommand;
@@ -48,7 +50,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Environment: MESH_URL (HTTP address of a peer, or several separated by commas), MESH_HTTP_TOKEN"
-          + " (its bearer token), MESH_JAVA_OPTS (options for the JVM).",
+          + " (your token), MESH_KEYS (key file for a secure mesh), MESH_JAVA_OPTS (options for the JVM).",
       "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 no quorum or no peer reachable, 4 timed out,"
           + " 5 some tasks failed."
     },
@@ -79,6 +81,9 @@ import picocli.CommandLine.Spec;
       DrainCommand.class,
       LeaveCommand.class,
       ForgetCommand.class,
+      KeysCommand.class,
+      TokenCommand.class,
+      McpCommand.class,
       LogCommand.class,
       BenchCommand.class,
       CompletionCommand.class,

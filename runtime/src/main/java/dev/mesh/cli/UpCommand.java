@@ -4,11 +4,13 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.client.CliException;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.security.KeyFolder;
 import dev.mesh.node.MeshNode;
 import dev.mesh.node.NodeException;
 import dev.mesh.persistence.Failures;
+import dev.mesh.security.PeerKeys;
+import dev.mesh.task.service.ExecSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -19,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -95,8 +98,27 @@ class UpCommand implements Callable<Integer> {
       description = "File with settings in HOCON. Options override it.")
   private Path config;
 
-  @Option(names = "--allow-exec", description = "Allow tasks of kind exec, which run any command.")
-  private boolean allowExec;
+  @Option(
+      names = "--allow-exec",
+      arity = "0..1",
+      fallbackValue = ExecSettings.ANY,
+      paramLabel = "A,B",
+      description = "Let tasks of kind exec run these programs, or any program if none is named.")
+  private String programs;
+
+  @Option(
+      names = "--secure",
+      arity = "0..1",
+      fallbackValue = KeyFolder.DEFAULT + "/" + KeyFolder.FIRST + ".pem",
+      paramLabel = "FILE",
+      description =
+          "Use TLS with this file from 'mesh keys' (${FALLBACK-VALUE}). Peers then need a certificate, and clients a token.")
+  private String keys;
+
+  @Option(
+      names = "--insecure",
+      description = "Let other machines use this peer without TLS and tokens.")
+  private boolean insecure;
 
   @Override
   public Integer call() {
@@ -104,10 +126,8 @@ class UpCommand implements Callable<Integer> {
     try {
       MeshNode node = MeshNode.start(settings);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "mesh-stop"));
-      Console.of(spec)
-          .report(
-              "mesh: this peer serves clients at http:/%s; Ctrl-C stops it"
-                  .formatted(node.httpAddress()));
+      LoggerFactory.getLogger(UpCommand.class)
+          .info("This peer serves clients at {}; Ctrl-C stops it", node.url());
       onStarted(node);
       node.ended().toCompletableFuture().join();
       return ExitCode.DONE;
@@ -156,7 +176,9 @@ class UpCommand implements Callable<Integer> {
     put(options, "mesh.expect", expect);
     put(options, "mesh.zone", zone);
     put(options, "mesh.capabilities", capabilities);
-    put(options, "mesh.tasks.allow-exec", allowExec ? true : null);
+    put(options, "mesh.tasks.exec.allow", programs == null ? null : List.of(programs.split(",")));
+    put(options, PeerKeys.SETTING, checkKeys());
+    put(options, "mesh.security.insecure", insecure ? true : null);
     return ConfigFactory.parseMap(options, "options of mesh up")
         .withFallback(file())
         .withFallback(ConfigFactory.parseMap(joinIfSeedsOnly()))
@@ -182,6 +204,14 @@ class UpCommand implements Callable<Integer> {
       throw wrongUsage("%s %d is not in 0 to 65535".formatted(option, value));
     }
     return value;
+  }
+
+  /** Refuses an empty name, as from an unset shell variable, because it would turn security off. */
+  private String checkKeys() {
+    if (keys != null && keys.isEmpty()) {
+      throw wrongUsage("--secure names no file; give one from 'mesh keys issue'");
+    }
+    return keys;
   }
 
   private List<String> checkSeeds() {

@@ -8,6 +8,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.ServerSentEvents;
+import dev.mesh.http.json.EventJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.security.PeerKeys;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -17,9 +18,12 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.http.javadsl.ConnectionContext;
 import org.apache.pekko.http.javadsl.Http;
 import org.apache.pekko.http.javadsl.ServerBinding;
+import org.apache.pekko.http.javadsl.ServerBuilder;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -52,7 +56,10 @@ public final class HttpServer {
   private final ActorSystem system;
   private final ServerBinding binding;
 
-  private HttpServer(ActorSystem system, ServerBinding binding) {
+  private final HttpSettings settings;
+
+  private HttpServer(ActorSystem system, ServerBinding binding, HttpSettings settings) {
+    this.settings = settings;
     this.system = system;
     this.binding = binding;
   }
@@ -63,13 +70,16 @@ public final class HttpServer {
    */
   public static CompletionStage<HttpServer> start(MeshApi mesh, HttpSettings settings) {
     ActorSystem system = ActorSystem.create("mesh-http", config(settings));
-    return Http.get(system)
-        .newServerAt(settings.host(), settings.port())
+    ServerBuilder plain = Http.get(system).newServerAt(settings.host(), settings.port());
+    return settings
+        .keys()
+        .map(keys -> plain.enableHttps(ConnectionContext.httpsServer(() -> newEngine(keys))))
+        .orElse(plain)
         .bind(handler(new MeshRoutes(mesh, settings, system).route(), system))
         .handle(
             (binding, failure) -> {
               if (failure == null) {
-                return CompletableFuture.completedFuture(new HttpServer(system, binding));
+                return CompletableFuture.completedFuture(new HttpServer(system, binding, settings));
               }
               IOException named = cannotBind(settings, failure);
               system.terminate();
@@ -82,6 +92,22 @@ public final class HttpServer {
                   .toCompletableFuture();
             })
         .thenCompose(outcome -> outcome);
+  }
+
+  /**
+   * Creates the TLS engine of a connection. A client may present a peer's certificate in place of a
+   * token.
+   */
+  private static SSLEngine newEngine(PeerKeys keys) {
+    SSLEngine engine = keys.newServerEngine();
+    engine.setWantClientAuth(true);
+    return engine;
+  }
+
+  public String url() {
+    String host = settings.host().contains(":") ? "[" + settings.host() + "]" : settings.host();
+    return "%s://%s:%d"
+        .formatted(settings.keys().isPresent() ? "https" : "http", host, address().getPort());
   }
 
   /** Returns the address that the server listens on, with the actual port if the settings say 0. */
@@ -180,6 +206,8 @@ public final class HttpServer {
                 Map.entry("pekko.http.server.max-connections", MAX_CONNECTIONS),
                 Map.entry("pekko.http.server.backlog", MAX_CONNECTIONS),
                 Map.entry("pekko.http.server.raw-request-uri-header", "on"),
+                Map.entry(
+                    "pekko.http.server.parsing.ssl-session-attribute", settings.keys().isPresent()),
                 Map.entry("pekko.http.server.request-timeout", timeout.toMillis() + "ms"),
                 Map.entry("pekko.http.server.idle-timeout", 2 * timeout.toMillis() + "ms"),
                 Map.entry("pekko.http.server.parsing.max-content-length", settings.maxBody())))

@@ -2,17 +2,16 @@ package dev.mesh.http;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
+import dev.mesh.security.PeerKeys;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
  * Where and how a peer answers HTTP: {@code mesh.http} in {@code reference.conf}.
  *
- * @param host the interface to bind; without a token it must be a loopback address
+ * @param host the interface to bind
  * @param port 0 to 65,535; 0 takes a free port
- * @param token the bearer token that every request must carry, if one is set
+ * @param keys the keys for TLS; with them, each client must prove who it is
  * @param maxBody the maximum size of a JSON body, and of one line of NDJSON, in bytes
  * @param maxWait the longest {@code ?wait=}; longer ones are reduced to it
  * @param batchTasks the maximum number of lines of NDJSON that are submitted together
@@ -22,7 +21,7 @@ import java.util.Optional;
 public record HttpSettings(
     String host,
     int port,
-    Optional<String> token,
+    Optional<PeerKeys> keys,
     long maxBody,
     Duration maxWait,
     int batchTasks,
@@ -39,11 +38,6 @@ public record HttpSettings(
     check(port >= 0 && port <= 65_535, "port", port, "is not in 0 to 65535");
     check(maxBody >= 1024, "max-body", maxBody, "is less than 1 KiB");
     check(maxBody <= 1 << 30, "max-body", maxBody, "is more than 1 GiB");
-    check(
-        token.isPresent() || isLoopback(host),
-        "host",
-        host,
-        "can be reached from other machines, so mesh.http.token must be set as well");
   }
 
   /** Reads {@code mesh.http} from {@code config}. */
@@ -52,25 +46,11 @@ public record HttpSettings(
     return new HttpSettings(
         http.getString("host"),
         http.getInt("port"),
-        Optional.of(http.getString("token")).filter(text -> !text.isBlank()),
+        PeerKeys.of(config),
         http.getBytes("max-body"),
         MAX_WAIT,
         BATCH_TASKS,
         BATCH_BYTES);
-  }
-
-  /** Returns whether only this machine can reach the server. */
-  public boolean isLoopback() {
-    return isLoopback(host);
-  }
-
-  private static boolean isLoopback(String host) {
-    try {
-      return InetAddress.getByName(host).isLoopbackAddress();
-    } catch (UnknownHostException e) {
-      throw new ConfigException.BadValue(
-          "mesh.http.host", "'" + host + "' cannot be resolved; use an address of this machine", e);
-    }
   }
 
   private static void check(boolean valid, String key, Object value, String problem) {

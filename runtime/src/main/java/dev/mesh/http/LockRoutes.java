@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
@@ -157,7 +158,10 @@ final class LockRoutes extends AllDirectives {
                         bodies
                             .read(request)
                             .thenCompose(body -> call.apply(running(), body))
-                            .thenApply(json -> JsonResponses.json(status, json)))));
+                            .thenApply(
+                                json ->
+                                    JsonResponses.json(
+                                        status, Caller.of(request).hideSessions(json))))));
   }
 
   private Locks running() {

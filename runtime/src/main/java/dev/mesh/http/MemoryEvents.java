@@ -1,6 +1,8 @@
 package dev.mesh.http;
 
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.body.ServerSentEvents;
+import dev.mesh.http.json.MemoryJson;
 import dev.mesh.memory.Change;
 import java.util.Locale;
 import org.apache.pekko.NotUsed;
@@ -15,14 +17,14 @@ import org.apache.pekko.util.ByteString;
 final class MemoryEvents {
   private MemoryEvents() {}
 
-  static HttpResponse response(Source<Change, NotUsed> changes) {
-    return ServerSentEvents.response(changes.map(MemoryEvents::event));
+  static HttpResponse response(Source<Change, NotUsed> changes, Caller caller) {
+    return ServerSentEvents.response(changes.map(change -> event(change, caller)));
   }
 
-  private static ByteString event(Change change) {
+  private static ByteString event(Change change, Caller caller) {
     return ServerSentEvents.event(
         change.kind().name().toLowerCase(Locale.ROOT),
         change.revision().map(String::valueOf),
-        MemoryJson.write(change));
+        caller.hideSessions(MemoryJson.write(change)));
   }
 }

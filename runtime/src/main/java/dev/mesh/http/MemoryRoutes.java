@@ -1,10 +1,12 @@
 package dev.mesh.http;
 
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.MemoryJson;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Listing;
@@ -25,6 +27,7 @@ import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
@@ -73,8 +76,12 @@ final class MemoryRoutes extends AllDirectives {
   private Route answer(HttpRequest request, Call call) {
     return completeWithFuture(
         JsonResponses.of(
-            () ->
-                call.on(MemoryPath.of(request)).exceptionally(MemoryRoutes::mismatchWithVersion)));
+            () -> {
+              MemoryPath target = MemoryPath.of(request);
+              Caller.of(request)
+                  .checkNamespace(target.namespace(), !request.method().equals(HttpMethods.GET));
+              return call.on(target).exceptionally(MemoryRoutes::mismatchWithVersion);
+            }));
   }
 
   /** Adds the current version to a mismatch, so that the client need not read before it retries. */
@@ -98,7 +105,9 @@ final class MemoryRoutes extends AllDirectives {
           .usage()
           .thenApply(usage -> JsonResponses.json(200, MemoryJson.write(usage)));
     }
-    return isTrue(query, "watch") ? watch(target, request, query) : list(target, query);
+    return isTrue(query, "watch")
+        ? watch(target, request, query)
+        : list(target, Caller.of(request), query);
   }
 
   private static boolean isTrue(Map<String, String> query, String name) {
@@ -128,7 +137,8 @@ final class MemoryRoutes extends AllDirectives {
             });
   }
 
-  private CompletionStage<HttpResponse> list(MemoryPath target, Map<String, String> query) {
+  private CompletionStage<HttpResponse> list(
+      MemoryPath target, Caller caller, Map<String, String> query) {
     Consistency consistency = consistency(query);
     Listing.Query wanted =
         new Listing.Query(
@@ -142,7 +152,7 @@ final class MemoryRoutes extends AllDirectives {
             listing ->
                 JsonResponses.markStale(
                     consistency == Consistency.STALE,
-                    JsonResponses.json(200, MemoryJson.write(listing))));
+                    JsonResponses.json(200, caller.hideSessions(MemoryJson.write(listing)))));
   }
 
   private CompletionStage<HttpResponse> watch(
@@ -153,7 +163,8 @@ final class MemoryRoutes extends AllDirectives {
             .map(text -> number("since", text));
     Memory memory = memory(target);
     return CompletableFuture.completedStage(
-        MemoryEvents.response(memory.watch(query.getOrDefault("prefix", ""), since)));
+        MemoryEvents.response(
+            memory.watch(query.getOrDefault("prefix", ""), since), Caller.of(request)));
   }
 
   private CompletionStage<HttpResponse> write(

@@ -1,18 +1,27 @@
 package dev.mesh.http;
 
+import dev.mesh.http.access.AccessControl;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.access.TokenRoutes;
+import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.mcp.McpRoute;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.ExceptionHandler;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.RejectionHandler;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The map of a peer's HTTP routes. Each group of routes has a class of its own:
  *
  * <ul>
- *   <li>{@code /v1/health}, {@code /v1/status}, {@code /v1/metrics}, {@code /metrics}: {@link
- *       StatusRoutes}
+ *   <li>{@code /v1/health}, {@code /v1/ready}, {@code /v1/status}: {@link StatusRoutes}
+ *   <li>{@code /v1/metrics}, {@code /v1/report}, {@code /metrics}: {@link MetricRoutes}
  *   <li>{@code /v1/peers}: {@link PeerRoutes}
  *   <li>{@code /v1/tasks}: {@link TaskRoutes}
  *   <li>{@code /v1/work}: {@link WorkRoutes}
@@ -24,47 +33,109 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   <li>{@code /v1/memory}: {@link MemoryRoutes}
  *   <li>{@code /v1/consensus}: {@link ConsensusRoutes}
  *   <li>{@code /v1/events}: {@link EventRoutes}
+ *   <li>{@code /v1/tokens}: {@link TokenRoutes}
+ *   <li>{@code /mcp}: {@link McpRoute}
  * </ul>
  *
  * <p>To add a route, write it in the class of its group, or write a new class and list it in {@link
- * #route}. If the route needs something new from the peer, add a method to {@link MeshApi}, which
- * {@code dev.mesh.node.NodeApi} implements.
+ * #workRoutes} or {@link #adminRoutes}. If the route needs something new from the peer, add a
+ * method to {@link MeshApi}, which {@code dev.mesh.node.NodeApi} implements.
  */
 final class MeshRoutes extends AllDirectives {
   private final MeshApi mesh;
   private final HttpSettings settings;
   private final ActorSystem system;
+  private final BodyReader bodies;
+  private final Tokens tokens;
+  private final AccessControl access;
+  private final StatusRoutes status;
+  private final MetricRoutes metrics;
 
   MeshRoutes(MeshApi mesh, HttpSettings settings, ActorSystem system) {
     this.mesh = mesh;
     this.settings = settings;
     this.system = system;
+    this.bodies = new BodyReader(settings.maxBody(), system);
+    this.tokens = new Tokens(mesh);
+    this.access = new AccessControl(settings.host(), settings.keys().map(keys -> tokens));
+    this.status = new StatusRoutes(mesh);
+    this.metrics = new MetricRoutes(mesh, system);
   }
 
   /** Returns all routes. Every error is answered in the JSON form of {@link Problem}. */
   Route route() {
-    BodyReader bodies = new BodyReader(settings.maxBody(), system);
-    StatusRoutes status = new StatusRoutes(mesh);
+    Route version1 = concat(adminRoutes(), access.changesNeed(Role.WORK, workRoutes()));
+    McpRoute mcp = new McpRoute(mesh, bodies); // each tool checks the role that it needs
+    return metrics.timed(
+        concat(
+                path(PathMatchers.segment("v1").slash("ready"), status::ready),
+                access.identified(
+                    concat(
+                        pathPrefix("v1", () -> version1),
+                        path("metrics", metrics::scrape),
+                        path("mcp", mcp::route))))
+            .seal(rejections(), failures()));
+  }
+
+  private Route adminRoutes() {
+    return concat(
+        pathPrefix(
+            "peers", () -> access.changesNeed(Role.ADMIN, new PeerRoutes(mesh, bodies).route())),
+        pathPrefix(
+            "consensus",
+            () -> access.changesNeed(Role.ADMIN, new ConsensusRoutes(mesh, bodies).route())),
+        pathPrefix("kinds", () -> access.changesNeed(Role.ADMIN, new KindRoutes(mesh).route())),
+        pathPrefix(
+            "tokens", () -> access.allNeed(Role.ADMIN, new TokenRoutes(tokens, bodies).route())));
+  }
+
+  private Route workRoutes() {
     WorkRoutes work = new WorkRoutes(mesh, settings, bodies);
     LockRoutes locks = new LockRoutes(mesh, settings, bodies);
-    Route version1 =
-        concat(
-            status.route(),
-            pathPrefix("peers", () -> new PeerRoutes(mesh, bodies).route()),
-            pathPrefix(
-                "tasks",
-                () -> concat(new TaskRoutes(mesh, settings, system).route(), work.reports())),
-            path("work", work::claim),
-            pathPrefix("schedules", () -> new ScheduleRoutes(mesh, bodies).route()),
-            pathPrefix("groups", () -> new TaskGroupRoutes(mesh, settings).route()),
-            pathPrefix("kinds", () -> new KindRoutes(mesh).route()),
-            pathPrefix("memory", () -> new MemoryRoutes(mesh, bodies).route()),
-            pathPrefix("sessions", locks::sessions),
-            pathPrefix("locks", locks::locks),
-            pathPrefix("decisions", () -> new DecisionRoutes(mesh, settings, bodies).route()),
-            pathPrefix("consensus", () -> new ConsensusRoutes(mesh, bodies).route()),
-            path("events", () -> new EventRoutes(mesh.events()).route()));
-    return new AccessControl(settings)
-        .around(concat(path("metrics", status::prometheus), pathPrefix("v1", () -> version1)));
+    return concat(
+        status.route(),
+        metrics.route(),
+        pathPrefix(
+            "tasks", () -> concat(new TaskRoutes(mesh, settings, system).route(), work.reports())),
+        path("work", work::claim),
+        pathPrefix("schedules", () -> new ScheduleRoutes(mesh, bodies).route()),
+        pathPrefix("groups", () -> new TaskGroupRoutes(mesh, settings).route()),
+        pathPrefix("memory", () -> new MemoryRoutes(mesh, bodies).route()),
+        pathPrefix("sessions", locks::sessions),
+        pathPrefix("locks", locks::locks),
+        pathPrefix("decisions", () -> new DecisionRoutes(mesh, settings, bodies).route()),
+        path("events", () -> new EventRoutes(mesh.events()).route()));
+  }
+
+  private static RejectionHandler rejections() {
+    return RejectionHandler.defaultHandler()
+        .mapRejectionResponse(
+            response ->
+                JsonResponses.problem(rejection(response.status().intValue()))
+                    .addHeaders(response.getHeaders()));
+  }
+
+  private static Problem rejection(int status) {
+    return switch (status) {
+      case 404 ->
+          new Problem(
+              status,
+              "not-found",
+              "there is no such route; there are /v1/health, /v1/status, /v1/peers, /v1/tasks, /v1/work,"
+                  + " /v1/schedules, /v1/groups, /v1/kinds, /v1/memory, /v1/sessions, /v1/locks, /v1/decisions,"
+                  + " /v1/consensus, /v1/events, /v1/metrics, /v1/report, /v1/tokens and /mcp");
+      case 405 ->
+          new Problem(
+              status,
+              "method-not-allowed",
+              "this route does not support the method; the header Allow lists the methods");
+      default -> new Problem(status, "invalid", "the request is not valid HTTP for this route");
+    };
+  }
+
+  private ExceptionHandler failures() {
+    return ExceptionHandler.newBuilder()
+        .matchAny(failure -> complete(JsonResponses.problem(Problem.of(failure))))
+        .build();
   }
 }

@@ -12,8 +12,8 @@ import dev.mesh.http.api.RegistryApi;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.PeerJson;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -29,7 +29,6 @@ import org.apache.pekko.util.ByteString;
  * and {@code /forget}, by which an operator changes a peer's place in the mesh.
  */
 final class PeerRoutes extends AllDirectives {
-  private static final double NANOS_PER_MILLI = 1e6;
 
   private final MeshApi mesh;
   private final BodyReader bodies;
@@ -56,31 +55,9 @@ final class PeerRoutes extends AllDirectives {
 
   private Route list() {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    mesh.peers().forEach(peer -> json.add(write(peer)));
+    mesh.peers().forEach(peer -> json.add(PeerJson.write(peer)));
     boolean stale = mesh.health().mode() == PeerMode.READ_ONLY;
     return complete(JsonResponses.markStale(stale, JsonResponses.json(200, json)));
-  }
-
-  private static ObjectNode write(MeshApi.Peer peer) {
-    MeshApi.Liveness liveness = peer.liveness();
-    ObjectNode json =
-        JsonResponses.object()
-            .put("id", peer.id())
-            .put("address", peer.address())
-            .put("zone", peer.zone())
-            .put("status", liveness.status());
-    liveness.why().ifPresent(why -> json.put("why", why));
-    liveness
-        .latency()
-        .ifPresent(latency -> json.put("latencyMs", latency.toNanos() / NANOS_PER_MILLI));
-    peer.capabilities().forEach(json.putArray("capabilities")::add);
-    ObjectNode load = json.putObject("load");
-    peer.load().entrySet().stream()
-        .sorted(Map.Entry.comparingByKey())
-        .forEach(entry -> load.put(entry.getKey(), entry.getValue()));
-    peer.reputation().ifPresent(reputation -> json.put("reputation", reputation));
-    peer.neighbours().forEach(json.putArray("neighbours")::add);
-    return json;
   }
 
   /** Drains the peer if the body is empty. The body {@code {"undo":true}} ends the draining. */

@@ -1,14 +1,16 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.DiagnosisJson;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that report the state of the mesh: {@code health}, {@code status} and {@code metrics}.
+ * The routes that report the state of the mesh: {@code health}, {@code ready} and {@code status}.
  */
 final class StatusRoutes extends AllDirectives {
   private final MeshApi mesh;
@@ -18,15 +20,21 @@ final class StatusRoutes extends AllDirectives {
   }
 
   Route route() {
-    return concat(
-        path("health", () -> get(this::health)),
-        path("status", () -> get(this::status)),
-        path("metrics", () -> get(() -> complete(MetricText.json(mesh.metrics())))));
+    return concat(path("health", () -> get(this::health)), path("status", () -> get(this::status)));
   }
 
-  /** Returns the route that Prometheus scrapes. */
-  Route prometheus() {
-    return get(() -> complete(MetricText.prometheus(mesh.metrics())));
+  /**
+   * Returns the route for probes and load balancers. It needs no token, so it tells only whether
+   * this peer takes work.
+   */
+  Route ready() {
+    return get(
+        () -> {
+          boolean isReady = mesh.health().mode() == PeerMode.NORMAL && mesh.tasks().isPresent();
+          return complete(
+              JsonResponses.json(
+                  isReady ? 200 : 503, JsonResponses.object().put("ready", isReady)));
+        });
   }
 
   private Route health() {

@@ -6,6 +6,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
@@ -17,7 +18,10 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** The routes below {@code /v1/groups}: count, await and cancel the tasks of a group. */
+/**
+ * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and mark its
+ * beginning and end as a job.
+ */
 final class TaskGroupRoutes extends AllDirectives {
   private final MeshApi mesh;
   private final HttpSettings settings;
@@ -28,12 +32,19 @@ final class TaskGroupRoutes extends AllDirectives {
   }
 
   Route route() {
-    return path(
-        PathMatchers.segment(),
-        name ->
-            concat(
-                get(() -> parameterMap(query -> answer(tasks -> read(tasks, name, query)))),
-                delete(() -> answer(tasks -> tasks.cancelGroup(name)))));
+    return concat(
+        path(
+            PathMatchers.segment(),
+            name ->
+                concat(
+                    get(() -> parameterMap(query -> count(tasks -> read(tasks, name, query)))),
+                    delete(() -> count(tasks -> tasks.cancelGroup(name))))),
+        path(
+            PathMatchers.segment().slash("begin"),
+            name -> post(() -> answer(tasks -> mesh.jobs().begin(Task.checkGroup(name))))),
+        path(
+            PathMatchers.segment().slash("end"),
+            name -> post(() -> answer(tasks -> end(tasks, name)))));
   }
 
   private CompletionStage<TaskGroup> read(Tasks tasks, String name, Map<String, String> query) {
@@ -41,12 +52,34 @@ final class TaskGroupRoutes extends AllDirectives {
     return tasks.awaitGroup(name, Json.waitOf(query, settings.maxWait()).orElse(Duration.ZERO));
   }
 
-  private Route answer(Function<Tasks, CompletionStage<TaskGroup>> call) {
+  /**
+   * Ends a job. Its counts are absent if the mesh keeps no task of it, as after a job without
+   * inputs.
+   */
+  private CompletionStage<ObjectNode> end(Tasks tasks, String name) {
+    return tasks
+        .group(name)
+        .thenApply(TaskGroupRoutes::json)
+        .exceptionally(
+            failure -> {
+              if (Problem.of(failure).status() != 404) {
+                throw Problem.of(failure);
+              }
+              return JsonResponses.object();
+            })
+        .thenCompose(counts -> mesh.jobs().end(name, counts));
+  }
+
+  private Route count(Function<Tasks, CompletionStage<TaskGroup>> call) {
+    return answer(tasks -> call.apply(tasks).thenApply(TaskGroupRoutes::json));
+  }
+
+  private Route answer(Function<Tasks, CompletionStage<ObjectNode>> call) {
     return completeWithFuture(
         JsonResponses.of(
             () ->
                 call.apply(mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health())))
-                    .thenApply(group -> JsonResponses.json(200, json(group)))));
+                    .thenApply(json -> JsonResponses.json(200, json))));
   }
 
   private static ObjectNode json(TaskGroup group) {

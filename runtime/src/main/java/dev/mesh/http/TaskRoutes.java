@@ -9,6 +9,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
@@ -27,6 +28,7 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.RequestEntity;
@@ -110,12 +112,25 @@ final class TaskRoutes extends AllDirectives {
     Tasks tasks = tasks();
     return new BodyReader(settings.maxBody(), system)
         .read(request)
-        .thenCompose(body -> tasks.enqueue(TaskJson.parse(body.toArray())))
+        .thenCompose(body -> tasks.enqueue(traced(TaskJson.parse(body.toArray()), request)))
         .thenApply(
             submitted ->
                 submitted.existing()
                     ? JsonResponses.json(200, TaskJson.write(submitted.view()))
                     : JsonResponses.json(202, TaskJson.brief(submitted.view())));
+  }
+
+  /**
+   * Adds the header {@code traceparent} to a task that has none. W3C Trace Context says to ignore
+   * an invalid header.
+   */
+  private static Task traced(Task task, HttpRequest request) {
+    return task.relations()
+        .traceparent()
+        .or(() -> request.getHeader("traceparent").map(HttpHeader::value))
+        .filter(Task::isTraceparent)
+        .map(task::traceparent)
+        .orElse(task);
   }
 
   private Route readOne(String id, Map<String, String> query) {

@@ -1,22 +1,20 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.TaskJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskClaims.Claim;
-import dev.mesh.task.TaskClaims.Claimed;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.Tasks;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -48,7 +46,10 @@ final class WorkRoutes extends AllDirectives {
   /** Returns the route of {@code /v1/work}. */
   Route claim() {
     return post(
-        () -> answer((claims, json) -> claims.claim(claim(json)).thenApply(WorkRoutes::write)));
+        () ->
+            answer(
+                (caller, json) ->
+                    tasks().claims().claim(claim(caller, json)).thenApply(TaskJson::writeClaimed)));
   }
 
   /** Returns the routes below {@code /v1/tasks} that report on a claimed task. */
@@ -56,16 +57,18 @@ final class WorkRoutes extends AllDirectives {
     return concat(
         path(
             PathMatchers.segment().slash("progress"),
-            id -> post(() -> answerTask((claims, json) -> renew(claims, id, json)))),
+            id -> post(() -> report(id, (claims, json) -> renew(claims, id, json)))),
         path(
             PathMatchers.segment().slash("result"),
-            id -> post(() -> answerTask((claims, json) -> finish(claims, id, json)))));
+            id -> post(() -> report(id, (claims, json) -> finish(claims, id, json)))));
   }
 
-  private Claim claim(JsonNode json) {
+  private Claim claim(Caller caller, JsonNode json) {
     Json.refuseUnknownFields("a claim", json, CLAIM_FIELDS);
     return new Claim(
-        JsonFields.text(json, "worker").orElseThrow(() -> Problem.missing("worker", "\"a1\"")),
+        caller
+            .actingAs(JsonFields.text(json, "worker"))
+            .orElseThrow(() -> Problem.missing("worker", "\"a1\"")),
         Set.copyOf(JsonFields.texts(json, "kinds")),
         Set.copyOf(JsonFields.texts(json, "capabilities")),
         JsonFields.text(json, "task"),
@@ -97,24 +100,19 @@ final class WorkRoutes extends AllDirectives {
         .orElseThrow(() -> Problem.missing("token", "17, from the claimed task"));
   }
 
-  private static ArrayNode write(List<Claimed> tasks) {
-    ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    for (Claimed task : tasks) {
-      ObjectNode one = json.addObject().put("id", task.id()).put("kind", task.kind());
-      Json.putBytes(one, "payload", task.payload());
-      one.put("attempt", task.attempt()).put("token", task.token());
-      task.deadline().ifPresent(time -> one.put("deadline", time.toString()));
-    }
-    return json;
-  }
-
-  private Route answerTask(BiFunction<TaskClaims, JsonNode, CompletionStage<TaskView>> call) {
-    return answer((claims, json) -> call.apply(claims, json).thenApply(TaskJson::write));
+  /** Makes a call about a task if the caller holds the task, and answers with the task. */
+  private Route report(
+      String id, BiFunction<TaskClaims, JsonNode, CompletionStage<TaskView>> call) {
+    return answer(
+        (caller, json) ->
+            caller
+                .checkHolds(tasks(), id, token(json))
+                .thenCompose(held -> call.apply(tasks().claims(), json))
+                .thenApply(TaskJson::write));
   }
 
   /** Answers with the JSON that {@code call} returns for the body of the request. */
-  private <T extends JsonNode> Route answer(
-      BiFunction<TaskClaims, JsonNode, CompletionStage<T>> call) {
+  private <T extends JsonNode> Route answer(BiFunction<Caller, JsonNode, CompletionStage<T>> call) {
     return extractRequest(
         request ->
             completeWithFuture(
@@ -122,11 +120,11 @@ final class WorkRoutes extends AllDirectives {
                     () ->
                         bodies
                             .readJson(request)
-                            .thenCompose(json -> call.apply(claims(), json))
+                            .thenCompose(json -> call.apply(Caller.of(request), json))
                             .thenApply(json -> JsonResponses.json(200, json)))));
   }
 
-  private TaskClaims claims() {
-    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health())).claims();
+  private Tasks tasks() {
+    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 }

@@ -1,8 +1,11 @@
 package dev.mesh.memory;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
@@ -87,6 +90,22 @@ public interface Memory {
 
   /** Returns entries whose keys have a prefix, ordered by the bytes of their UTF-8. */
   CompletionStage<Listing> list(Listing.Query query);
+
+  /** Returns all entries with a prefix, page by page. Use it only where their number is small. */
+  default CompletionStage<List<Listing.Keyed>> listAll(String prefix, Consistency consistency) {
+    return listRest(prefix, consistency, new ArrayList<>());
+  }
+
+  private CompletionStage<List<Listing.Keyed>> listRest(
+      String prefix, Consistency consistency, List<Listing.Keyed> found) {
+    String after = found.isEmpty() ? "" : found.get(found.size() - 1).key();
+    return list(new Listing.Query(prefix, after, MAX_LIST, consistency))
+        .thenCompose(
+            page ->
+                found.addAll(page.entries()) && page.more()
+                    ? listRest(prefix, consistency, found)
+                    : CompletableFuture.completedStage(found));
+  }
 
   /** Returns how full the namespace's group is, as the nearest replica knows it. */
   CompletionStage<MemoryUsage> usage();

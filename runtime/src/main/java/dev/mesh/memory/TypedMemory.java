@@ -1,14 +1,19 @@
 package dev.mesh.memory;
 
+import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.serialization.JsonValues;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 
 /**
  * A namespace of the shared memory whose values are objects, written as JSON. It behaves like
  * {@link Memory}, and {@link #bytes} gives access to the other methods.
  */
 public final class TypedMemory<T> {
+  private static final int MAX_TRIES = 100;
+
   private final Memory bytes;
   private final Class<T> type;
 
@@ -40,11 +45,55 @@ public final class TypedMemory<T> {
    * IllegalArgumentException} if the value is not the JSON of such an object.
    */
   public CompletionStage<Optional<Versioned<T>>> get(String key) {
+    return bytes.get(key).thenApply(found -> found.map(this::parse));
+  }
+
+  private Versioned<T> parse(KeyValue entry) {
+    return new Versioned<>(JsonValues.read(entry.value(), type), entry.version());
+  }
+
+  /**
+   * Changes a value by compare-and-set, and returns the new value. If another writer was faster,
+   * {@code change} runs again; after {@value #MAX_TRIES} tries the stage fails with {@code
+   * TOO_MUCH}.
+   *
+   * @param absent the value that a missing key stands for; a change to this value deletes the key
+   */
+  public CompletionStage<T> update(String key, T absent, UnaryOperator<T> change) {
+    return update(key, absent, change, 1);
+  }
+
+  private CompletionStage<T> update(String key, T absent, UnaryOperator<T> change, int tries) {
+    // The threads that complete calls also run the replicas, so they must not run the caller's
+    // code.
     return bytes
         .get(key)
-        .thenApply(
-            found ->
-                found.map(it -> new Versioned<>(JsonValues.read(it.value(), type), it.version())));
+        .thenComposeAsync(
+            found -> {
+              Versioned<T> old =
+                  found.map(this::parse).orElse(new Versioned<>(absent, Memory.ABSENT));
+              T next = change.apply(old.value());
+              if (next.equals(old.value())) {
+                return CompletableFuture.completedStage(next);
+              }
+              CompletionStage<?> written =
+                  next.equals(absent)
+                      ? bytes.delete(key, old.version())
+                      : compareAndSet(key, old.version(), next);
+              return written.thenApply(done -> next);
+            })
+        .exceptionallyCompose(
+            failure -> {
+              if (!(Failures.unwrap(failure) instanceof MismatchException)) {
+                return CompletableFuture.failedStage(failure);
+              }
+              if (tries == MAX_TRIES) {
+                throw new MemoryException(
+                    MemoryException.Code.TOO_MUCH,
+                    "too many others change '%s' at the same time; try again".formatted(key));
+              }
+              return update(key, absent, change, tries + 1);
+            });
   }
 
   /** Deletes a key, and returns whether it existed. */

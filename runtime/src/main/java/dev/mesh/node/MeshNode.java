@@ -8,6 +8,7 @@ import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
+import dev.mesh.metrics.Metric;
 import dev.mesh.peer.EventsSetup;
 import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
@@ -18,6 +19,9 @@ import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.security.Exposure;
+import dev.mesh.security.MutualTls;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
@@ -25,6 +29,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -71,12 +76,10 @@ public final class MeshNode implements AutoCloseable {
   private final MeshEvents events;
   private final ReadOnlyPeriods readOnlyPeriods = new ReadOnlyPeriods();
   private final ExecutorService lifecycle =
-      Executors.newSingleThreadExecutor(
-          work -> {
-            Thread thread = new Thread(work, "mesh-node");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadExecutor(new DefaultThreadFactory("mesh-node", true));
+  private final NodeApi api = new NodeApi(this);
+  private final MetricRecorder recorder;
+  private final Milestones milestones;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
 
@@ -99,6 +102,8 @@ public final class MeshNode implements AutoCloseable {
     this.store = store;
     this.self = self;
     this.events = events;
+    this.recorder = new MetricRecorder(api, store.store());
+    this.milestones = new Milestones(api, settings);
     events.subscribe(readOnlyPeriods::onEvent);
   }
 
@@ -107,11 +112,12 @@ public final class MeshNode implements AutoCloseable {
    * defaults.
    */
   public static Config configuration(Config overrides) {
-    return overrides
-        .withFallback(ConfigFactory.defaultOverrides())
-        .withFallback(ConfigFactory.parseResources("mesh-node.conf"))
-        .withFallback(ConfigFactory.defaultReference())
-        .resolve();
+    return MutualTls.applyTo(
+        overrides
+            .withFallback(ConfigFactory.defaultOverrides())
+            .withFallback(ConfigFactory.parseResources("mesh-node.conf"))
+            .withFallback(ConfigFactory.defaultReference())
+            .resolve());
   }
 
   /**
@@ -125,6 +131,7 @@ public final class MeshNode implements AutoCloseable {
     try {
       MeshSettings settings = MeshSettings.of(given);
       Config config = OwnAddress.completed(given);
+      Exposure.check(config);
       NodeSettings nodeSettings = NodeSettings.of(config);
       HttpSettings httpSettings = HttpSettings.of(config);
       OpenStores.Lease store = OpenStores.acquire(settings.dataDir(), StoreSettings.of(config));
@@ -136,11 +143,12 @@ public final class MeshNode implements AutoCloseable {
               Peer.selfIn(store.store(), settings),
               new MeshEvents(InstantSource.system()));
       try {
-        node.http = HttpServer.start(new NodeApi(node), httpSettings).toCompletableFuture().join();
+        node.recorder.start();
+        node.http = HttpServer.start(node.api, httpSettings).toCompletableFuture().join();
         node.startSystem();
         return node;
       } catch (RuntimeException e) {
-        node.close();
+        node.abort();
         throw e;
       }
     } catch (ConfigException | StoreException e) {
@@ -165,8 +173,16 @@ public final class MeshNode implements AutoCloseable {
     return events;
   }
 
-  ReadOnlyPeriods readOnlyPeriods() {
-    return readOnlyPeriods;
+  Map<Metric, Double> metrics() {
+    return NodeMetrics.of(mesh(), readOnlyPeriods, store.store());
+  }
+
+  MetricRecorder recorder() {
+    return recorder;
+  }
+
+  Milestones milestones() {
+    return milestones;
   }
 
   PeerId self() {
@@ -176,6 +192,11 @@ public final class MeshNode implements AutoCloseable {
   /** Returns why {@link #mesh} is empty. */
   String waitReason() {
     return waitReason;
+  }
+
+  /** Returns the address for clients, such as {@code http://127.0.0.1:7070}. */
+  public String url() {
+    return http.url();
   }
 
   public InetSocketAddress httpAddress() {
@@ -209,6 +230,7 @@ public final class MeshNode implements AutoCloseable {
     self = started.self();
     mesh = started;
     started.mustBeReplaced().thenAcceptAsync(why -> replaceSystem(started, why), lifecycle);
+    started.ready().thenAcceptAsync(milestones::onReady, lifecycle);
     started.failed().thenAcceptAsync(this::fail, lifecycle);
     started.left().thenRunAsync(this::hasLeft, lifecycle);
   }
@@ -308,14 +330,14 @@ public final class MeshNode implements AutoCloseable {
    * the data on disk is always consistent, and the other peers know that this peer is stopping.
    */
   public Duration stopTimeout() {
-    return settings.leaveOnStop() ? STOP_TIMEOUT.plus(settings.leaveTimeout()) : STOP_TIMEOUT;
+    return STOP_TIMEOUT.plus(settings.stopDelay());
   }
 
   private void end(Throwable cause) {
     if (!stopping.getAndSet(true)) {
       lifecycle.execute(
           () -> {
-            shutDown(cause == null && !isAborted && settings.leaveOnStop());
+            shutDown(cause == null && !isAborted);
             if (cause == null) {
               ended.complete(null);
             } else {
@@ -326,9 +348,15 @@ public final class MeshNode implements AutoCloseable {
     }
   }
 
-  private void shutDown(boolean leaveFirst) {
+  private void shutDown(boolean isOrderly) {
+    CompletableFuture<?> reported =
+        isOrderly ? reportAndRunHook() : CompletableFuture.completedFuture(null);
+    recorder.stop();
+    if (settings.beforeStop().isSet()) {
+      reported.join(); // the hook may still use this peer
+    }
     Mesh last = mesh;
-    if (last != null && leaveFirst) {
+    if (last != null && isOrderly && settings.leaveOnStop()) {
       leave(last);
     }
     mesh = null;
@@ -342,7 +370,12 @@ public final class MeshNode implements AutoCloseable {
       stop(last.system(), answered);
     }
     answered.toCompletableFuture().join();
+    reported.join();
     store.close();
+  }
+
+  private CompletableFuture<?> reportAndRunHook() {
+    return recorder.writeLastReport().thenCompose(settings.beforeStop()::run).toCompletableFuture();
   }
 
   /**

@@ -5,12 +5,14 @@ import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
+import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.Metric;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
+import dev.mesh.metrics.Metric;
+import dev.mesh.metrics.Report;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.protocols.GroupId;
@@ -24,6 +26,7 @@ import dev.mesh.protocols.heartbeat.FailureDetector;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
 import dev.mesh.task.Tasks;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -70,8 +73,28 @@ final class NodeApi implements MeshApi {
   }
 
   @Override
-  public List<Metric> metrics() {
-    return NodeMetrics.of(node.mesh(), node.readOnlyPeriods());
+  public Map<Metric, Double> metrics() {
+    return node.metrics();
+  }
+
+  @Override
+  public CompletionStage<Report> report(Duration timeframe) {
+    return node.recorder().report(timeframe);
+  }
+
+  @Override
+  public JobApi jobs() {
+    return node.milestones();
+  }
+
+  @Override
+  public Optional<CompletionStage<List<String>>> optimize() {
+    return node.mesh()
+        .flatMap(
+            mesh ->
+                node.lifecycle()
+                    .flatMap(PeerLifecycle::operatorServices)
+                    .map(services -> new Rewiring(mesh, services.groups()).run()));
   }
 
   @Override

@@ -1,170 +1,112 @@
 package dev.mesh.node;
 
 import dev.mesh.Mesh;
-import dev.mesh.http.api.Metric;
+import dev.mesh.metrics.Metric;
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireTraffic;
+import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.gossip.LoadSummary;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
-import java.time.Duration;
-import java.util.ArrayList;
+import dev.mesh.task.service.AttemptCounts;
+import java.util.EnumMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorRefWithCell;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import scala.jdk.javaapi.CollectionConverters;
 
-/**
- * The metrics of this peer: connectivity, latency, traffic, load, decisions, read-only periods and
- * leader changes. To add a metric, add it to one of the {@code add} methods.
- */
+/** Measures each {@link Metric} of this peer. A value that is unknown at the moment is absent. */
 final class NodeMetrics {
-  private static final String NETWORK = "network";
-  private static final String LOAD = "load";
-  private static final String CONSENSUS = "consensus";
-  private static final double MILLIS = 1e-3;
   private static final double NANOS_PER_MILLI = 1e6;
   private static final double PERCENT = 100;
 
-  private final List<Metric> metrics = new ArrayList<>();
+  private final Map<Metric, Double> values = new EnumMap<>(Metric.class);
 
   private NodeMetrics() {}
 
-  static List<Metric> of(Optional<Mesh> mesh, ReadOnlyPeriods periods) {
+  static Map<Metric, Double> of(Optional<Mesh> mesh, ReadOnlyPeriods periods, Store store) {
     NodeMetrics all = new NodeMetrics();
     mesh.ifPresent(all::add);
     all.add(periods);
-    return List.copyOf(all.metrics);
+    all.add(store.stats(), store.sizes());
+    return all.values;
   }
 
   private void add(Mesh mesh) {
-    add(mesh.state());
-    add(WireTraffic.get(mesh.system()));
+    put(Metric.CONNECTIVITY, connectivity(mesh.state()));
+    put(Metric.LATENCY, latency(mesh.state()));
+    WireTraffic traffic = WireTraffic.get(mesh.system());
+    put(Metric.THROUGHPUT, traffic.sentPerSecond());
+    put(Metric.MESSAGES_SENT, traffic.sent());
+    AttemptCounts attempts = AttemptCounts.get(mesh.system());
+    put(Metric.SUCCEEDED, attempts.succeeded());
+    put(Metric.FAILED, attempts.failed());
+    put(Metric.BUSY, attempts.busyNanos() / NANOS_PER_MILLI);
+    addLoad(mesh.state());
     addDecisions(mesh.decisions().localCopies().stream().filter(it -> !it.isOpen()).toList());
+    addMailboxes((ExtendedActorSystem) mesh.system().classicSystem());
   }
 
   private void addDecisions(List<Decision> ended) {
-    ended.stream()
-        .filter(it -> it.status() != Decision.Status.EXPIRED)
-        .mapToLong(it -> it.decidedAtMillis() - it.motion().proposedAtMillis())
-        .average()
-        .ifPresent(
-            millis ->
-                gauge(
-                    CONSENSUS,
-                    "decisionLatencyMs",
-                    "mesh_decision_latency_seconds",
-                    MILLIS,
-                    "Mean time from a proposal to its approval or rejection, over the kept decisions.",
-                    millis));
-    ended.stream()
-        .mapToDouble(it -> PERCENT * it.votes().size() / it.motion().voters().size())
-        .average()
-        .ifPresent(
-            percent ->
-                gauge(
-                    CONSENSUS,
-                    "voteParticipationPercent",
-                    "mesh_vote_participation_ratio",
-                    1 / PERCENT,
-                    "Mean share of the voters that have voted, over the kept decisions with an outcome.",
-                    percent));
-  }
-
-  private void add(PeerState state) {
-    addLoad(state);
-    connectivity(state)
-        .ifPresent(
-            percent ->
-                gauge(
-                    NETWORK,
-                    "connectivityPercent",
-                    "mesh_connectivity_ratio",
-                    1 / PERCENT,
-                    "Share of the registered peers that this peer reaches, itself included.",
-                    percent));
-    latency(state)
-        .ifPresent(
-            millis ->
-                gauge(
-                    NETWORK,
-                    "latencyMs",
-                    "mesh_latency_seconds",
-                    MILLIS,
-                    "Mean round-trip time of heartbeats.",
-                    millis));
+    put(
+        Metric.DECISION_LATENCY,
+        ended.stream()
+            .filter(it -> it.status() != Decision.Status.EXPIRED)
+            .mapToLong(it -> it.decidedAtMillis() - it.motion().proposedAtMillis())
+            .average());
+    put(
+        Metric.VOTE_PARTICIPATION,
+        ended.stream()
+            .mapToDouble(it -> PERCENT * it.votes().size() / it.motion().voters().size())
+            .average());
   }
 
   private void addLoad(PeerState state) {
     Set<PeerId> live = state.healthReport().present();
     List<PeerFacts> facts = state.facts().stream().filter(it -> live.contains(it.peer())).toList();
-    LoadSummary.of(facts.stream().map(PeerFacts::load).toList()).ifPresent(this::add);
+    LoadSummary.of(facts.stream().map(PeerFacts::load).toList())
+        .ifPresent(
+            load -> {
+              put(Metric.PEERS, facts.size());
+              put(Metric.SLOTS, facts.stream().mapToLong(it -> it.load().slots()).sum());
+              put(Metric.RUNNING, facts.stream().mapToLong(it -> it.load().running()).sum());
+              put(Metric.RESOURCE_UTILISATION, PERCENT * load.utilisation());
+              put(Metric.LOAD_VARIANCE, load.variance());
+              put(Metric.HOTSPOTS, load.hotspots());
+            });
     facts.stream()
         .filter(it -> it.peer().equals(state.self()))
-        .forEach(it -> addMoved(it.load().moved()));
+        .forEach(it -> put(Metric.MIGRATION_FREQUENCY, it.load().moved()));
   }
 
-  private void add(LoadSummary load) {
-    gauge(
-        LOAD,
-        "utilisationPercent",
-        "mesh_slots_used_ratio",
-        1 / PERCENT,
-        "Share of the slots for tasks that are in use, over all peers.",
-        PERCENT * load.utilisation());
-    gauge(
-        LOAD,
-        "variance",
-        "mesh_load_variance",
-        1,
-        "Variance of the peers' loads; a load is a peer's number of tasks per slot.",
-        load.variance());
-    gauge(
-        LOAD,
-        "hotspots",
-        "mesh_load_hotspots",
-        1,
-        "Peers where tasks wait although another peer has a free slot.",
-        load.hotspots());
+  private void addMailboxes(ExtendedActorSystem system) {
+    IntSummaryStatistics lengths = new IntSummaryStatistics();
+    countMessages(system.systemGuardian(), lengths);
+    put(Metric.MAILBOX_MESSAGES, lengths.getSum());
+    put(Metric.LONGEST_MAILBOX, lengths.getMax());
   }
 
-  private void addMoved(long tasks) {
-    metrics.add(
-        new Metric(
-            LOAD,
-            "tasksMoved",
-            "mesh_tasks_moved_total",
-            1,
-            Metric.Type.COUNTER,
-            "Tasks that this peer had not begun and another peer has taken over.",
-            tasks));
-  }
-
-  private void add(WireTraffic traffic) {
-    traffic
-        .sentPerSecond()
-        .ifPresent(
-            rate ->
-                gauge(
-                    NETWORK,
-                    "messagesPerSecond",
-                    "mesh_messages_per_second",
-                    1,
-                    "Messages that this peer's actors send, without the streams between replicas.",
-                    rate));
-    metrics.add(
-        new Metric(
-            NETWORK,
-            "messagesSent",
-            "mesh_messages_sent_total",
-            1,
-            Metric.Type.COUNTER,
-            "Messages that this peer's actors have sent, without the streams between replicas.",
-            traffic.sent()));
+  /**
+   * Walks the tree of actors. It uses Pekko's internal API, because the public one does not show
+   * mailboxes.
+   */
+  private static void countMessages(ActorRef actor, IntSummaryStatistics lengths) {
+    if (actor instanceof ActorRefWithCell local) {
+      lengths.accept(local.underlying().numberOfMessages());
+      for (ActorRef child : CollectionConverters.asJava(local.children())) {
+        countMessages(child, lengths);
+      }
+    }
   }
 
   /**
@@ -195,40 +137,26 @@ final class NodeMetrics {
   }
 
   private void add(ReadOnlyPeriods periods) {
-    metrics.add(
-        new Metric(
-            NETWORK,
-            "readOnlySpells",
-            "mesh_read_only_spells_total",
-            1,
-            Metric.Type.COUNTER,
-            "How often this peer became read-only because it reached no majority.",
-            periods.count()));
-    periods
-        .last()
-        .map(Duration::toMillis)
-        .ifPresent(
-            millis ->
-                gauge(
-                    NETWORK,
-                    "recoveryMs",
-                    "mesh_recovery_seconds",
-                    MILLIS,
-                    "Length of the last period in which this peer was read-only.",
-                    millis));
-    metrics.add(
-        new Metric(
-            CONSENSUS,
-            "leaderChanges",
-            "mesh_leader_changes_total",
-            1,
-            Metric.Type.COUNTER,
-            "How often a group of this peer got a new leader, or its leader a new term.",
-            periods.leaderChanges()));
+    put(Metric.READ_ONLY_PERIODS, periods.count());
+    periods.last().ifPresent(length -> put(Metric.PARTITION_RESILIENCE, length.toMillis()));
+    put(Metric.ELECTIONS, periods.leaderChanges());
   }
 
-  private void gauge(
-      String area, String name, String exported, double scale, String help, double value) {
-    metrics.add(new Metric(area, name, exported, scale, Metric.Type.GAUGE, help, value));
+  private void add(Store.Stats stats, Store.Sizes sizes) {
+    put(Metric.SYNCS, stats.syncs());
+    put(Metric.SYNC_TIME, stats.syncNanos() / NANOS_PER_MILLI);
+    put(Metric.WRITTEN, stats.bytes());
+    put(Metric.WAITING, stats.waitingBytes());
+    put(Metric.FILES, sizes.files());
+    put(Metric.MEMTABLES, sizes.memtables());
+    put(Metric.COMPACTION, sizes.pendingCompaction());
+  }
+
+  private void put(Metric metric, Number value) {
+    values.put(metric, value.doubleValue());
+  }
+
+  private void put(Metric metric, OptionalDouble value) {
+    value.ifPresent(known -> put(metric, known));
   }
 }

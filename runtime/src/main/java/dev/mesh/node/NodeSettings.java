@@ -4,12 +4,34 @@ import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
 import java.time.Duration;
 
-/** How the process of a peer ends: {@code mesh.node} in {@code reference.conf}. */
-record NodeSettings(boolean leaveOnStop, Duration leaveTimeout) {
+/**
+ * How the process of a peer starts and ends: {@code mesh.node} and {@code mesh.hooks} in {@code
+ * reference.conf}.
+ */
+record NodeSettings(
+    boolean leaveOnStop,
+    Duration leaveTimeout,
+    Hook afterStart,
+    Hook beforeStop,
+    Hook beforeJob,
+    Hook afterJob) {
   static NodeSettings of(Config root) {
     CheckedConfig node = CheckedConfig.section(root, "mesh.node");
     return new NodeSettings(
         node.config().getBoolean("leave-on-stop"),
-        node.duration("leave-timeout", Duration.ofMillis(100), Duration.ofHours(1)));
+        node.duration("leave-timeout", Duration.ofMillis(100), Duration.ofHours(1)),
+        Hook.of(root, "after-start"),
+        Hook.of(root, "before-stop"),
+        Hook.of(root, "before-job"),
+        Hook.of(root, "after-job"));
+  }
+
+  /** Returns the longest time that the hook and the leave add to a stop. */
+  Duration stopDelay() {
+    return (leaveOnStop ? leaveTimeout : Duration.ZERO)
+        .plus(
+            beforeStop.isSet()
+                ? beforeStop.timeout().plus(MetricRecorder.LAST_REPORT_TIMEOUT)
+                : Duration.ZERO);
   }
 }

@@ -9,6 +9,7 @@ import dev.mesh.memory.service.MemorySettings;
 import dev.mesh.peer.protocols.ProtocolSettings;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.persistence.ReplicatedSettings;
+import dev.mesh.security.MutualTls;
 import dev.mesh.task.service.TaskSettings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,6 +59,7 @@ public record MeshSettings(
     CheckedConfig mesh = CheckedConfig.section(root, "mesh");
     CheckedConfig replication = mesh.sub("replication");
     ReplicatedSettings.check(root);
+    MutualTls.check(root);
     ProtocolSettings protocols = ProtocolSettings.of(mesh);
     List<String> seeds = seeds(mesh);
     if (protocols.discovery().expect() == 0 && seeds.isEmpty() && protocols.manageCluster()) {

@@ -6,10 +6,12 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
+import dev.mesh.security.PeerKeys;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +19,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Answers {@link HealthCheck}: whether this peer takes work, and the state of its disk. */
+/**
+ * Answers {@link HealthCheck}: whether this peer takes work, and the state of its disk and
+ * certificate.
+ */
 final class PeerHealthActor {
   /** The used share of the disk above which the peer warns. */
   private static final double FULL = 0.85;
@@ -28,7 +33,10 @@ final class PeerHealthActor {
   private final PeerState state;
   private final Store store;
 
-  private PeerHealthActor(PeerState state, Store store) {
+  private final Optional<PeerKeys> keys;
+
+  private PeerHealthActor(PeerState state, Store store, Optional<PeerKeys> keys) {
+    this.keys = keys;
     this.state = state;
     this.store = store;
   }
@@ -39,8 +47,8 @@ final class PeerHealthActor {
   record Answer(PeerId peer, PeerCheck check) implements WireMessage {}
 
   /** Creates the actor. It reads the disk's free space, so its dispatcher must allow blocking. */
-  static Behavior<Ask> create(PeerState state, Store store) {
-    PeerHealthActor actor = new PeerHealthActor(state, store);
+  static Behavior<Ask> create(PeerState state, Store store, Optional<PeerKeys> keys) {
+    PeerHealthActor actor = new PeerHealthActor(state, store, keys);
     return Behaviors.receiveMessage(
         ask -> {
           ask.replyTo().tell(new Answer(state.self(), actor.check()));
@@ -52,6 +60,7 @@ final class PeerHealthActor {
     List<Finding> warnings = new ArrayList<>();
     fullDisk().ifPresent(warnings::add);
     slowDisk().ifPresent(warnings::add);
+    keys.ifPresent(it -> warnings.addAll(it.warnings(state.self(), Instant.now())));
     return new PeerCheck(trouble(), warnings);
   }
 

@@ -15,8 +15,10 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationRecorder;
+import dev.mesh.security.PeerKeys;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -58,12 +60,13 @@ final class ProtocolActors {
 
   /** Starts the actors that report on the health of this peer and of the others. */
   void startHealth(Store store, HeartbeatActor.FailureListener onFailure) {
+    Optional<PeerKeys> keys = PeerKeys.of(guardian.getSystem().settings().config());
     guardian.spawn(
         restarting(HeartbeatActor.create(peer, recorder, onFailure)),
         PeerActor.HEARTBEAT.path(),
         HeartbeatActor.dispatcher());
     guardian.spawn(
-        restarting(PeerHealthActor.create(peer.state(), store)),
+        restarting(PeerHealthActor.create(peer.state(), store, keys)),
         PeerActor.CONDITION.path(),
         ReplicaManager.dispatcher());
   }

@@ -30,6 +30,7 @@ import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
 import dev.mesh.task.schedule.ScheduleKind;
 import dev.mesh.task.schedule.Schedules;
+import dev.mesh.task.service.AttemptCounts;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.Handlers;
@@ -102,6 +103,7 @@ final class TaskService {
             tasks.slots(),
             tasks.maxPayload(),
             tasks.executionLog().map(ExecutionLog::new),
+            AttemptCounts.get(system),
             () -> started.orElseThrow());
     system.getWhenTerminated().thenAccept(done -> executions.close());
     this.node =

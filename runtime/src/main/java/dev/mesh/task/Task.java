@@ -129,15 +129,23 @@ public record Task(
    * @param limit the limit that the task shares with others; empty if there is none
    * @param group the name of the task's group; empty if it has none
    * @param notifyUrl the URL that the mesh calls when the task has ended; empty if there is none
+   * @param traceparent the submitter's span, see {@link Task#traceparent}
    */
   public record Relations(
       List<String> after,
       boolean anyEnd,
       Optional<Limit> limit,
       Optional<String> group,
-      Optional<URI> notifyUrl) {
+      Optional<URI> notifyUrl,
+      Optional<String> traceparent) {
     private static final Relations NONE =
-        new Relations(List.of(), false, Optional.empty(), Optional.empty(), Optional.empty());
+        new Relations(
+            List.of(),
+            false,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty());
 
     /**
      * Checks every part.
@@ -155,10 +163,17 @@ public record Task(
       }
       group.ifPresent(Task::checkGroup);
       notifyUrl.ifPresent(Relations::checkUrl);
+      if (traceparent.isPresent() && !isTraceparent(traceparent.get())) {
+        throw new InvalidTaskException(
+            "the traceparent '%s' is not in the form of W3C Trace Context; write 00-TRACE-SPAN-FLAGS with 32, 16 and 2 hexadecimal digits"
+                .formatted(brief(traceparent.get())));
+      }
     }
 
     private static void checkUrl(URI url) {
-      if (!List.of("http", "https").contains(url.getScheme()) || url.getHost() == null) {
+      if (!url.isAbsolute()
+          || !List.of("http", "https").contains(url.getScheme())
+          || url.getHost() == null) {
         throw new InvalidTaskException(
             "'%s' is no URL to call; write it like https://example.org/ended"
                 .formatted(brief(url.toString())));
@@ -294,7 +309,13 @@ public record Task(
 
   private Task after(List<String> ids, boolean anyEnd) {
     return relations(
-        new Relations(ids, anyEnd, relations.limit(), relations.group(), relations.notifyUrl()));
+        new Relations(
+            ids,
+            anyEnd,
+            relations.limit(),
+            relations.group(),
+            relations.notifyUrl(),
+            relations.traceparent()));
   }
 
   /** Lets at most {@code max} tasks with this key run at the same time. */
@@ -314,7 +335,8 @@ public record Task(
             relations.anyEnd(),
             Optional.of(value),
             relations.group(),
-            relations.notifyUrl()));
+            relations.notifyUrl(),
+            relations.traceparent()));
   }
 
   /**
@@ -329,7 +351,8 @@ public record Task(
             relations.anyEnd(),
             relations.limit(),
             Optional.of(name),
-            relations.notifyUrl()));
+            relations.notifyUrl(),
+            relations.traceparent()));
   }
 
   /**
@@ -344,7 +367,27 @@ public record Task(
             relations.anyEnd(),
             relations.limit(),
             relations.group(),
-            Optional.of(url)));
+            Optional.of(url),
+            relations.traceparent()));
+  }
+
+  /**
+   * Makes the task's spans children of a span, given in the form of W3C Trace Context. The default
+   * is OpenTelemetry's current span at the submission.
+   */
+  public Task traceparent(String value) {
+    return relations(
+        new Relations(
+            relations.after(),
+            relations.anyEnd(),
+            relations.limit(),
+            relations.group(),
+            relations.notifyUrl(),
+            Optional.of(value)));
+  }
+
+  public static boolean isTraceparent(String text) {
+    return text.matches("00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}");
   }
 
   private Task relations(Relations value) {

@@ -15,12 +15,27 @@ import java.util.concurrent.CompletionStage;
  * CONFLICT}. Thread-safe.
  */
 public interface TaskClaims {
+  int MAX_READY = 50;
 
   /**
    * Asks for waiting tasks. Of several programs that ask for the same task, one gets it. The stage
    * completes with an empty list if no task comes in time.
    */
   CompletionStage<List<Claimed>> claim(Claim claim);
+
+  /**
+   * Returns the tasks that can be claimed now, by falling priority, and those that a session holds.
+   * Each list has at most {@value #MAX_READY} tasks.
+   *
+   * @param kinds the kinds of the claimable tasks; empty for all
+   */
+  CompletionStage<Ready> ready(Set<String> kinds, Optional<String> session);
+
+  /** The answer of {@link #ready}. */
+  record Ready(List<Preview> ready, List<Preview> held) {}
+
+  /** A task with the first 400 bytes of its payload. */
+  record Preview(String id, String kind, int priority, Bytes payload) {}
 
   /**
    * Renews the session under which a task is held, and returns the task.
@@ -42,7 +57,8 @@ public interface TaskClaims {
    * @param worker the name of the program: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    * @param kinds the kinds that it can run
    * @param capabilities the capabilities that it has
-   * @param task the only task that it wants, whatever its kind; such a claim does not wait
+   * @param task the only task that it wants, whatever its kind; such a claim does not wait. A
+   *     session that holds the task gets it again, with the same token
    * @param max the maximum number of tasks to get, 1 to {@value #MAX_TASKS}
    * @param maxWait how long to wait for a task
    * @param lease the time-out of the session that the mesh opens for this claim: 1 second to 1 hour
@@ -88,7 +104,14 @@ public interface TaskClaims {
    *
    * @param attempt the number of this attempt, from 1
    * @param token the fencing token, which the other calls need
+   * @param traceparent the submitter's span, so that the program can continue the trace
    */
   record Claimed(
-      String id, String kind, Bytes payload, int attempt, long token, Optional<Instant> deadline) {}
+      String id,
+      String kind,
+      Bytes payload,
+      int attempt,
+      long token,
+      Optional<Instant> deadline,
+      Optional<String> traceparent) {}
 }

@@ -43,7 +43,7 @@ class UpCommandTest {
     assertEquals(3, config.getInt("mesh.expect"));
     assertEquals("attic", config.getString("mesh.zone"));
     assertEquals(List.of("x", "y"), config.getStringList("mesh.capabilities"));
-    assertTrue(config.getBoolean("mesh.tasks.allow-exec"));
+    assertEquals(List.of("*"), config.getStringList("mesh.tasks.exec.allow"));
     assertEquals("/d", config.getString("mesh.data-dir"));
     assertEquals("mesh-data", overrides("--name=n").getString("mesh.data-dir"));
   }

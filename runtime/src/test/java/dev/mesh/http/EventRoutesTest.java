@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.PeerMode;
+import dev.mesh.http.json.EventJson;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import java.io.BufferedReader;
@@ -86,10 +87,10 @@ class EventRoutesTest extends RouteTest {
   @Test
   void writesMetricsAsJsonAndForPrometheus() throws Exception {
     assertEquals("{\"network\":{\"latencyMs\":2.0}}", get("/v1/metrics").body());
-    String text = get("/metrics").body();
+    String text = get("/metrics").body().replaceAll("(?m)^(?!.*mesh_latency).*\n", "");
     assertEquals(
         """
-        # HELP mesh_latency_seconds Mean round-trip time.
+        # HELP mesh_latency_seconds Mean round-trip time of heartbeats.
         # TYPE mesh_latency_seconds gauge
         mesh_latency_seconds 0.002
         """,

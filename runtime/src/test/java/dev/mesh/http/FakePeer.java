@@ -1,14 +1,19 @@
 package dev.mesh.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
+import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.Metric;
+import dev.mesh.http.api.Problem;
 import dev.mesh.http.api.RegistryApi;
+import dev.mesh.http.body.JsonResponses;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Memory;
+import dev.mesh.metrics.Metric;
+import dev.mesh.metrics.Report;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -29,8 +34,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** A real HTTP server over fake tasks, memory and groups, for tests of the routes and commands. */
-public final class FakePeer implements MeshApi, AutoCloseable {
-  public static final String TOKEN = "let-me-in";
+public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
 
   private final FakeTasks tasks;
   private final Map<String, FakeMemory> memories;
@@ -39,15 +43,10 @@ public final class FakePeer implements MeshApi, AutoCloseable {
   private volatile PeerMode mode = PeerMode.NORMAL;
   private volatile CountDownLatch blockedDiagnosis; // null unless diagnoses never complete
 
-  private FakePeer(int port, FakeTasks tasks, Optional<String> token) {
-    this(port, tasks, new ConcurrentHashMap<>(), token);
-  }
-
-  private FakePeer(
-      int port, FakeTasks tasks, Map<String, FakeMemory> memories, Optional<String> token) {
+  private FakePeer(int port, FakeTasks tasks, Map<String, FakeMemory> memories) {
     this.tasks = tasks;
     this.memories = memories;
-    this.server = HttpServer.start(this, settings(port, token)).toCompletableFuture().join();
+    this.server = HttpServer.start(this, settings(port)).toCompletableFuture().join();
   }
 
   /** Starts a peer that runs {@code echo} and fails all tasks of kind {@code fail}. */
@@ -67,20 +66,17 @@ public final class FakePeer implements MeshApi, AutoCloseable {
   }
 
   public static FakePeer start(int port, Map<String, Function<Task, Bytes>> kinds) {
-    return new FakePeer(port, new FakeTasks(kinds), Optional.empty());
+    return new FakePeer(port, new FakeTasks(kinds), new ConcurrentHashMap<>());
   }
 
   /** Starts another peer of the same mesh, with the same tasks and memory. */
   public FakePeer another() {
-    return new FakePeer(0, tasks, memories, Optional.empty());
+    return new FakePeer(0, tasks, memories);
   }
 
-  public static FakePeer startWithToken() {
-    return new FakePeer(0, new FakeTasks(Map.of()), Optional.of(TOKEN));
-  }
-
-  static HttpSettings settings(int port, Optional<String> token) {
-    return new HttpSettings("127.0.0.1", port, token, 4096, Duration.ofSeconds(5), 3, 4096);
+  static HttpSettings settings(int port) {
+    return new HttpSettings(
+        "127.0.0.1", port, Optional.empty(), 4096, Duration.ofSeconds(5), 3, 4096);
   }
 
   public String url() {
@@ -112,16 +108,33 @@ public final class FakePeer implements MeshApi, AutoCloseable {
   }
 
   @Override
-  public List<Metric> metrics() {
-    return List.of(
-        new Metric(
-            "network",
-            "latencyMs",
-            "mesh_latency_seconds",
-            1e-3,
-            Metric.Type.GAUGE,
-            "Mean round-trip time.",
-            2));
+  public Map<Metric, Double> metrics() {
+    return mode == PeerMode.STARTING ? Map.of() : Map.of(Metric.LATENCY, 2.0);
+  }
+
+  @Override
+  public CompletionStage<Report> report(Duration timeframe) {
+    throw Problem.starting(health());
+  }
+
+  @Override
+  public Optional<CompletionStage<List<String>>> optimize() {
+    return Optional.empty();
+  }
+
+  @Override
+  public JobApi jobs() {
+    return this;
+  }
+
+  @Override
+  public CompletionStage<ObjectNode> begin(String group) {
+    return CompletableFuture.completedStage(JsonResponses.object());
+  }
+
+  @Override
+  public CompletionStage<ObjectNode> end(String group, ObjectNode counts) {
+    return CompletableFuture.completedStage(counts);
   }
 
   @Override

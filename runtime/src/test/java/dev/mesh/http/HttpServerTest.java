@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.events.PeerMode;
 import java.io.IOException;
@@ -16,10 +15,8 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -41,14 +38,12 @@ class HttpServerTest extends RouteTest {
   }
 
   @Test
-  void requiresTheTokenIfOneIsSet() throws Exception {
-    peer.close();
-    peer = FakePeer.startWithToken();
-    HttpResponse<String> without = send("GET", "/v1/health", "");
-    assertEquals(401, without.statusCode());
-    assertEquals(Optional.of("Bearer"), without.headers().firstValue("WWW-Authenticate"));
-    assertEquals(401, withToken("wrong").statusCode());
-    assertEquals(200, withToken(FakePeer.TOKEN).statusCode());
+  void isReadyOnlyWhileItTakesWrites() throws Exception {
+    for (PeerMode mode : PeerMode.values()) {
+      peer.become(mode);
+      assertEquals(mode == PeerMode.NORMAL ? 200 : 503, get("/v1/ready").statusCode());
+      assertEquals(200, get("/v1/health").statusCode());
+    }
   }
 
   @Test
@@ -87,7 +82,7 @@ class HttpServerTest extends RouteTest {
         assertThrows(
             CompletionException.class,
             () ->
-                HttpServer.start(peer, FakePeer.settings(peer.port(), Optional.empty()))
+                HttpServer.start(peer, FakePeer.settings(peer.port()))
                     .toCompletableFuture()
                     .join());
     assertTrue(failure.getCause() instanceof IOException);
@@ -95,21 +90,9 @@ class HttpServerTest extends RouteTest {
   }
 
   @Test
-  void requiresATokenToListenOnAPublicAddress() {
-    ConfigException failure =
-        assertThrows(
-            ConfigException.class,
-            () ->
-                new HttpSettings(
-                    "0.0.0.0", 0, Optional.empty(), 4096, Duration.ofSeconds(5), 3, 4096));
-    assertTrue(failure.getMessage().contains("mesh.http.token"));
-  }
-
-  @Test
   void hasValidDefaultSettings() {
     HttpSettings settings = HttpSettings.of(ConfigFactory.defaultReference());
-    assertTrue(settings.isLoopback());
-    assertEquals(Optional.empty(), settings.token());
+    assertEquals("127.0.0.1", settings.host());
     assertEquals(1 << 20, settings.maxBody());
   }
 
@@ -156,9 +139,37 @@ class HttpServerTest extends RouteTest {
         response.body());
   }
 
-  private HttpResponse<String> withToken(String token) throws Exception {
-    return http.send(
-        request("/v1/health").header("Authorization", "Bearer " + token).build(),
-        BodyHandlers.ofString());
+  @ParameterizedTest
+  @CsvSource({
+    "OWN, 200",
+    "http://127.0.0.1:3000, 403",
+    "https://attacker.example, 403",
+    "http://127.0.0.1.attacker.example, 403",
+    "null, 403"
+  })
+  void refusesForeignWebPages(String page, int status) throws Exception {
+    String origin = page.replace("OWN", peer.url());
+    assertEquals(
+        status,
+        http.send(request("/v1/health").header("Origin", origin).build(), BodyHandlers.ofString())
+            .statusCode());
+    assertEquals(
+        status == 403 ? 403 : 405,
+        http.send(request("/mcp").header("Origin", origin).build(), BodyHandlers.ofString())
+            .statusCode());
+  }
+
+  @Test
+  void timesRequestsAndDropsMetricsThatAreNoLongerKnown() throws Exception {
+    assertTrue(get("/metrics").body().contains("mesh_latency_seconds"));
+    get("/v1/tasks/some-id");
+    peer.become(PeerMode.STARTING);
+
+    String text = get("/metrics").body();
+    assertFalse(text.contains("mesh_latency_seconds"), text);
+    assertTrue(
+        text.contains(
+            "mesh_http_requests_seconds_count{method=\"GET\",route=\"/v1/tasks\",status=\"404\"} 1"),
+        text);
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.events.PeerMode;
+import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import java.net.http.HttpRequest.BodyPublishers;

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -88,10 +89,11 @@ class MeshNodeTest {
     await()
         .atMost(Duration.ofSeconds(90))
         .until(() -> nodes.stream().allMatch(node -> new NodeApi(node).peers().size() == 3));
-    assertThatAnyPeerChangesGroups(new NodeApi(nodes.get(2)).consensus().orElseThrow());
+    assertThatAnyPeerChangesGroups(new NodeApi(nodes.get(2)));
   }
 
-  private static void assertThatAnyPeerChangesGroups(ConsensusApi consensus) {
+  private static void assertThatAnyPeerChangesGroups(NodeApi peer) {
+    ConsensusApi consensus = peer.consensus().orElseThrow();
     await()
         .atMost(Duration.ofSeconds(90))
         .until(
@@ -103,6 +105,19 @@ class MeshNodeTest {
                                 && group.progress().lag().orElse(1) == 0
                                 && group.members().stream()
                                     .allMatch(ConsensusApi.Member::reachable)));
+    // The balancer moves leaders, too, and may be faster.
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .ignoreExceptions()
+        .untilAsserted(() -> movesALeaderAwayAndBack(peer, consensus));
+    CompletionException refusal =
+        assertThrows(
+            CompletionException.class,
+            () -> consensus.remove("nonsense", peer.health().peer()).toCompletableFuture().join());
+    assertEquals(404, ((Problem) refusal.getCause()).status());
+  }
+
+  private static void movesALeaderAwayAndBack(NodeApi peer, ConsensusApi consensus) {
     ConsensusApi.Group group = groups(consensus).get(1);
     String follower =
         group.members().stream()
@@ -113,11 +128,12 @@ class MeshNodeTest {
     ConsensusApi.Change change =
         consensus.transfer(group.id(), follower).toCompletableFuture().join();
     assertEquals("leader", change.outcome());
-    CompletionException refusal =
-        assertThrows(
-            CompletionException.class,
-            () -> consensus.remove("nonsense", follower).toCompletableFuture().join());
-    assertEquals(404, ((Problem) refusal.getCause()).status());
+    await()
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> groups(consensus).get(1).leader(), Optional.of(follower)::equals);
+    TestNode.assertHas(
+        "group-1 moves from " + follower,
+        peer.optimize().orElseThrow().toCompletableFuture().join());
   }
 
   private static List<ConsensusApi.Group> groups(ConsensusApi consensus) {

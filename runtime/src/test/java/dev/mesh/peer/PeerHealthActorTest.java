@@ -49,7 +49,8 @@ class PeerHealthActorTest {
 
   @Test
   void reportsWhyAPeerTakesNoWork() {
-    ActorRef<PeerHealthActor.Ask> actor = kit.spawn(PeerHealthActor.create(updates.state(), store));
+    ActorRef<PeerHealthActor.Ask> actor =
+        kit.spawn(PeerHealthActor.create(updates.state(), store, Optional.empty()));
     assertTrue(trouble(actor).orElseThrow().what().startsWith("self is starting"));
     updates.publish(
         new ConditionChanged(PeerMode.READ_ONLY, "only 1 of 3 registered peers are in reach"));

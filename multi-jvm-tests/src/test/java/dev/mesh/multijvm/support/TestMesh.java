@@ -30,10 +30,7 @@ public final class TestMesh implements AutoCloseable {
    * The tasks of tests only sleep or wait for a {@link Gate}, so the number of slots does not
    * depend on the processors.
    */
-  public static final String TASK_SETTINGS = "mesh.tasks { slots = 4, allow-exec = on }\n";
-
-  /** The token for clients, which peers require on interfaces other than loopback. */
-  private static final String TOKEN = "test";
+  public static final String TASK_SETTINGS = "mesh.tasks { slots = 4, exec.allow = [\"*\"] }\n";
 
   /**
    * The settings for fast failure detection. Tests run in the folder of their module, so the path
@@ -158,9 +155,7 @@ public final class TestMesh implements AutoCloseable {
               "--data=" + folder.resolve(name),
               "--seeds=" + seeds,
               "--config=" + config));
-      PeerAddress address =
-          new PeerAddress(
-              URI.create("http://" + host.address() + ":" + http), host.isLocal() ? "" : TOKEN);
+      PeerAddress address = new PeerAddress(URI.create("http://" + host.address() + ":" + http));
       peers.add(
           new PeerProcess(
               name, PeerLogs.of(test, name), address, executions, host.commandPrefix(), arguments));
@@ -172,7 +167,7 @@ public final class TestMesh implements AutoCloseable {
     String work = TASK_SETTINGS + "mesh.tasks.execution-log = \"%s\"\n".formatted(executionLog);
     return host.isLocal()
         ? work
-        : work + "mesh.http { host = \"%s\", token = \"%s\" }\n".formatted(host.address(), TOKEN);
+        : work + "mesh { http.host = \"%s\", security.insecure = on }\n".formatted(host.address());
   }
 
   private static Path write(Path file, String content) {

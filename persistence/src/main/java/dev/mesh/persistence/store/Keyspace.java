@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
  * family.
  */
 public enum Keyspace {
-  /** The peer itself: folder format, identity, promises, which replicas it holds. */
+  /** The peer itself: folder format, identity, promises, which replicas it holds, past metrics. */
   META("default"),
   /** Events of persistent actors. */
   EVENTS("events"),

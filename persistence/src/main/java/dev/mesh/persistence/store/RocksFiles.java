@@ -189,6 +189,18 @@ final class RocksFiles implements Engine, AutoCloseable {
     return db.newIterator(families.get(keyspace), options);
   }
 
+  /** Returns a numeric property of RocksDB, summed over all keyspaces. */
+  long property(String name) {
+    return reading(
+        () -> {
+          try {
+            return db.getAggregatedLongProperty(name);
+          } catch (RocksDBException e) {
+            throw new StoreException("RocksDB has no property '%s'".formatted(name), e);
+          }
+        });
+  }
+
   Path folder() {
     return folder;
   }

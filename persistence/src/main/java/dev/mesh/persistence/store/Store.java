@@ -288,6 +288,16 @@ public final class Store implements StoreReader, AutoCloseable {
     return files.view();
   }
 
+  /** The sizes of RocksDB's parts, in bytes. */
+  public record Sizes(long files, long memtables, long pendingCompaction) {}
+
+  public Sizes sizes() {
+    return new Sizes(
+        files.property("rocksdb.total-sst-files-size"),
+        files.property("rocksdb.size-all-mem-tables"),
+        files.property("rocksdb.estimate-pending-compaction-bytes"));
+  }
+
   public Stats stats() {
     return groupCommit.stats();
   }

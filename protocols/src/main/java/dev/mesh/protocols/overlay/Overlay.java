@@ -52,6 +52,11 @@ public final class Overlay {
     /** These peers may exist: they are seeds, or discovery has found them. */
     record PeersKnown(Collection<Candidate> peers) implements Input {}
 
+    /**
+     * Looks for missing neighbours at once. These peers are up, even if they did not answer before.
+     */
+    record Search(Collection<Candidate> up) implements Input {}
+
     /** The peer has failed or left, in this incarnation. */
     record PeerGone(PeerId peer, long incarnation) implements Input {}
 
@@ -103,7 +108,11 @@ public final class Overlay {
     } else if (input instanceof Input.Received it) {
       onMessage(it.message());
     } else if (input instanceof Input.PeersKnown it) {
-      it.peers().stream().filter(peer -> !isKnown(peer.peer())).forEach(candidates::addUnseen);
+      addCandidates(it.peers());
+    } else if (input instanceof Input.Search it) {
+      it.up().forEach(peer -> candidates.markResponsive(peer.peer()));
+      addCandidates(it.up());
+      sendLinks();
     } else if (input instanceof Input.PeerGone it) {
       giveUp(it.peer(), it.incarnation());
     } else if (input instanceof Input.Distrusted it) {
@@ -149,11 +158,20 @@ public final class Overlay {
     round++;
     candidates.startRound();
     giveUpSilentPeers();
+    sendLinks();
+    startShuffle();
+  }
+
+  private void addCandidates(Collection<Candidate> peers) {
+    peers.stream().filter(peer -> !isKnown(peer.peer())).forEach(candidates::addUnseen);
+  }
+
+  /** Confirms the links to the neighbours, and asks candidates for the missing ones. */
+  private void sendLinks() {
     search.startRound(distrusted);
     Link link = new Link(self, neighbours.size());
     neighbours.all().forEach(it -> send(it.candidate, link));
     search.pending().forEach(it -> send(it.candidate, link));
-    startShuffle();
   }
 
   private void giveUpSilentPeers() {

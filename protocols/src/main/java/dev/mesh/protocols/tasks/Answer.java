@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
@@ -47,6 +48,15 @@ public sealed interface Answer {
 
   /** The tasks that a program has got for its claim; empty if none came in time. */
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
+
+  /**
+   * The tasks that can be claimed now, by falling priority, and those that the caller's session
+   * holds.
+   */
+  record Ready(long call, List<Preview> ready, List<Preview> held) implements Answer {}
+
+  /** A task with the beginning of its payload. */
+  record Preview(String id, String kind, int priority, Bytes payload) {}
 
   record FoundGroup(long call, TaskGroup group) implements Answer {}
 

@@ -99,6 +99,15 @@ public sealed interface Call {
     }
   }
 
+  /**
+   * Asks for the tasks that a claim could get now, and for those that a session holds.
+   *
+   * @param kinds empty for all kinds
+   * @param limit the maximum number of tasks in each of the two lists
+   */
+  record ListReady(long number, Set<String> kinds, Optional<String> session, int limit)
+      implements Call {}
+
   /** Awards a waiting task to a certain peer. */
   record Assign(long number, String id, PeerId peer) implements Call {}
 

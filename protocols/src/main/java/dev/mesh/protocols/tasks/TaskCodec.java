@@ -42,6 +42,7 @@ public final class TaskCodec {
   private static final int PROGRESS = 12;
   private static final int FINISH = 13;
   private static final int ASSIGN = 14;
+  private static final int LIST_READY = 15;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -50,6 +51,7 @@ public final class TaskCodec {
   private static final int PAUSED = 5;
   private static final int FOUND_GROUP = 6;
   private static final int CLAIMED = 7;
+  private static final int READY = 8;
 
   private TaskCodec() {}
 
@@ -71,6 +73,12 @@ public final class TaskCodec {
       out.optionalText(it.filter().phase().map(Phase::name));
       out.optionalText(it.filter().after());
       out.optionalText(it.filter().group());
+    } else if (call instanceof Call.ListReady it) {
+      out.u8(LIST_READY)
+          .i64(it.number())
+          .texts(it.kinds())
+          .optionalText(it.session())
+          .i32(it.limit());
     } else if (call instanceof Call.SetPaused it) {
       out.u8(PAUSE).i64(it.number()).text(it.kind()).flag(it.paused());
     } else if (call instanceof Call.GetPaused it) {
@@ -111,6 +119,8 @@ public final class TaskCodec {
         Optional<String> after = in.optionalText();
         yield new Call.ListTasks(number, new Filter(phase, limit, after, in.optionalText()));
       }
+      case LIST_READY ->
+          new Call.ListReady(number, Set.copyOf(in.texts()), in.optionalText(), in.i32());
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
@@ -150,6 +160,11 @@ public final class TaskCodec {
     } else if (answer instanceof Answer.Listed it) {
       out.u8(LISTED).i64(it.call()).flag(it.isCut());
       out.list(it.tasks(), TaskCodec::write);
+    } else if (answer instanceof Answer.Ready it) {
+      out.u8(READY)
+          .i64(it.call())
+          .list(it.ready(), TaskCodec::write)
+          .list(it.held(), TaskCodec::write);
     } else if (answer instanceof Answer.Paused it) {
       out.u8(PAUSED).i64(it.call()).texts(it.kinds());
     } else if (answer instanceof Answer.Claimed it) {
@@ -177,9 +192,19 @@ public final class TaskCodec {
       case REFUSED -> new Answer.Refused(call, in.constant(Reason.values()), in.text());
       case CLAIMED -> new Answer.Claimed(call, in.list(TaskCodec::readAward));
       case FOUND_GROUP -> new Answer.FoundGroup(call, TaskGroup.readFrom(in));
+      case READY ->
+          new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
       case PAUSED -> new Answer.Paused(call, in.texts());
       default -> throw unknown("answer", code);
     };
+  }
+
+  private static void write(Answer.Preview task, BinaryWriter out) {
+    out.text(task.id()).text(task.kind()).i32(task.priority()).bytes(task.payload());
+  }
+
+  private static Answer.Preview readPreview(BinaryReader in) {
+    return new Answer.Preview(in.text(), in.text(), in.i32(), in.bytes());
   }
 
   private static void write(TaskView view, BinaryWriter out) {

@@ -38,6 +38,17 @@ class OverlayTest {
   }
 
   @Test
+  void aSearchAsksAPeerThatWasGivenUp() {
+    overlay.handle(new Input.PeerGone(new PeerId("a"), 1));
+    overlay.handle(new Input.PeersKnown(List.of(candidate("a", 1))));
+    assertEquals(List.of(), round());
+
+    assertEquals(
+        List.of(new Effect.Send(candidate("a", 1), new Link(candidate("self", 1), 0))),
+        overlay.handle(new Input.Search(List.of(candidate("a", 1)))));
+  }
+
+  @Test
   void acceptsAPeerThatAsks() {
     List<Effect> effects = receive(new Link(candidate("a", 1), 0));
     assertEquals(

@@ -39,7 +39,7 @@ public final class BenchLocksCommand implements Callable<Integer> {
     options.payload = 1; // an empty request would ask for the number of fsyncs
     String use = contended ? "CONTENDED" : "SEPARATE";
     String role = follower ? "FOLLOWER" : "LEADER";
-    try (BenchMesh mesh = new BenchMesh("", "--locks", use, "--lock-role", role)) {
+    try (BenchMesh mesh = new BenchMesh(false, "", "--locks", use, "--lock-role", role)) {
       mesh.start();
       SteadyRun.Outcome outcome =
           new SteadyRun(mesh, () -> mesh.awaitPort(mesh.awaitServingPeer()), options.payload)

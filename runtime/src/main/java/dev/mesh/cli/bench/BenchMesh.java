@@ -1,10 +1,12 @@
 package dev.mesh.cli.bench;
 
 import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
+import dev.mesh.cli.security.KeyFolder;
 import dev.mesh.persistence.Failures;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -15,10 +17,12 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Three peers in processes of their own, and the access to the {@link BenchServer} of each. */
@@ -41,18 +45,39 @@ final class BenchMesh implements AutoCloseable {
   /**
    * Prepares the peers without starting them.
    *
+   * @param secure whether the peers use TLS with each other
    * @param settings the peers' settings, in HOCON
    * @param options further options of each peer
    */
-  BenchMesh(String settings, String... options) {
+  BenchMesh(boolean secure, String settings, String... options) {
     Path folder = Folders.createTemporary("bench");
     ports = folder.resolve("ports");
     Folders.create(ports);
     List<String> command = new ArrayList<>();
     Collections.addAll(command, LocalMesh.launcher(), "bench", "peer", "--ports", ports.toString());
     Collections.addAll(command, options);
-    mesh = new LocalMesh(command, "", folder, REPLICAS, NO_EXECUTION_LOG + settings);
+    Optional<Path> keys = secure ? Optional.of(makeKeys(folder)) : Optional.empty();
+    keys.ifPresent(file -> command.add("--secure=" + file));
+    mesh =
+        new LocalMesh(
+            command,
+            "",
+            folder,
+            REPLICAS,
+            NO_EXECUTION_LOG + settings,
+            keys.map(Credentials::of).orElse(Credentials.NONE));
     mesh.onSignal(mesh::stop);
+  }
+
+  private static Path makeKeys(Path folder) {
+    KeyFolder keys = new KeyFolder(folder);
+    try {
+      keys.init();
+      return keys.issue(KeyFolder.FIRST, List.of(), Duration.ofDays(1));
+    } catch (GeneralSecurityException | IOException e) {
+      throw new CliException(
+          ExitCode.FAILED, "cannot make keys in %s: %s".formatted(folder, Failures.describe(e)));
+    }
   }
 
   void start() {

@@ -1,6 +1,7 @@
 package dev.mesh.cli.bench;
 
 import dev.mesh.cli.bench.BenchClient.Counted;
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
@@ -42,10 +43,16 @@ public final class BenchRaftCommand implements Callable<Integer> {
           "Instead measure the time from a kill -9 of the leader to the next commit (median of 5).")
   private boolean failover;
 
+  @Option(names = "--secure", description = "Use mutual TLS between the peers.")
+  private boolean secure;
+
   @Override
   public Integer call() {
     options.check(spec);
-    try (BenchMesh mesh = new BenchMesh(failover ? FAST_ELECTIONS : "")) {
+    if (secure && failover) {
+      throw CliException.wrongUsage("--failover does not support --secure; leave one of them out");
+    }
+    try (BenchMesh mesh = new BenchMesh(secure, failover ? FAST_ELECTIONS : "")) {
       mesh.start();
       return failover ? failover(mesh) : measure(mesh);
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -93,7 +93,7 @@ public final class BenchRestartCommand implements Callable<Integer> {
     List<URI> others = new ArrayList<>(mesh.urls());
     others.remove(peer);
     load.useOnly(others);
-    awaitSafe(new MeshClient(others, Optional.empty(), READY_TIMEOUT));
+    awaitSafe(new MeshClient(others, Credentials.NONE, READY_TIMEOUT));
     for (RestartLoad.Kind kind : RestartLoad.Kind.values()) {
       load.take(kind);
     }

@@ -62,6 +62,9 @@ public final class BenchTasksCommand implements Callable<Integer> {
 
   @Mixin private BenchOptions options;
 
+  @Option(names = "--secure", description = "Use mutual TLS between the peers.")
+  private boolean secure;
+
   @Override
   public Integer call() {
     if (!failover) {
@@ -90,7 +93,7 @@ public final class BenchTasksCommand implements Callable<Integer> {
   private int measureRate() {
     options.check(spec);
     BenchOptions.checkRange(spec, "--steps", steps, 0, Steps.MAX);
-    try (BenchMesh mesh = new BenchMesh("", "--task-steps", Integer.toString(steps))) {
+    try (BenchMesh mesh = new BenchMesh(secure, "", "--task-steps", Integer.toString(steps))) {
       mesh.start();
       SteadyRun run = new SteadyRun(mesh, () -> mesh.awaitPort(0), options.payload);
       SteadyRun.Outcome outcome = run.measure(options.outstanding, options.duration());

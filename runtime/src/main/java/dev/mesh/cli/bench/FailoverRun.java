@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.MeshClient;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.StreamSupport;
 
@@ -56,9 +56,9 @@ final class FailoverRun {
     this.victim = run % mesh.size();
     List<URI> others = new ArrayList<>(mesh.urls());
     URI victimUrl = others.remove(victim);
-    this.client = new MeshClient(others, Optional.empty(), PATIENCE);
+    this.client = new MeshClient(others, Credentials.NONE, PATIENCE);
     this.victimId =
-        new MeshClient(List.of(victimUrl), Optional.empty(), PATIENCE)
+        new MeshClient(List.of(victimUrl), Credentials.NONE, PATIENCE)
             .get("/v1/health")
             .path("peer")
             .asText();

@@ -3,6 +3,7 @@ package dev.mesh.cli.bench;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.TaskText;
@@ -12,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -61,7 +61,7 @@ final class RestartLoad implements AutoCloseable {
 
   /** Sends all following operations to these peers only. */
   void useOnly(List<URI> peers) {
-    client = new MeshClient(peers, Optional.empty(), PATIENCE);
+    client = new MeshClient(peers, Credentials.NONE, PATIENCE);
   }
 
   void start() {

@@ -2,6 +2,7 @@ package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,8 +12,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options {@code --mesh} and {@code --json} of every command that asks a peer. Gives the
- * command its {@link MeshClient} and its {@link Console}.
+ * The options {@code --mesh}, {@code --keys} and {@code --json} of every command that asks a peer.
+ * Gives the command its {@link MeshClient} and its {@link Console}.
  */
 public final class ClientOptions {
   @Spec(Spec.Target.MIXEE)
@@ -22,11 +23,19 @@ public final class ClientOptions {
       names = "--mesh",
       paramLabel = "URL",
       split = ",",
-      defaultValue = "${env:MESH_URL:-http://127.0.0.1:7070}",
+      defaultValue = "${env:MESH_URL}",
       description =
           "HTTP address of a peer. Separate several with commas; they are tried in turn."
-              + " Default: MESH_URL, or http://127.0.0.1:7070.")
+              + " Default: MESH_URL, or http://127.0.0.1:7070 (https with --keys).")
   private List<String> urls = new ArrayList<>();
+
+  @Option(
+      names = "--keys",
+      paramLabel = "FILE",
+      defaultValue = "${env:MESH_KEYS}",
+      description =
+          "For a secure mesh: its ca.pem, with a token in MESH_HTTP_TOKEN; or a peer's key file, which needs no token. Default: MESH_KEYS.")
+  private Path keys;
 
   @Option(names = "--json", description = "Print JSON: one object, or one object on each line.")
   private boolean json;
@@ -60,22 +69,30 @@ public final class ClientOptions {
 
   /** Returns a client that retries for {@code patience} while no peer can answer. */
   public MeshClient client(Duration patience) {
-    return new MeshClient(peers(), token(), patience);
+    return new MeshClient(peers(), credentials(), patience);
   }
 
   /**
    * Returns a client that asks the next peer if one does not answer within {@code answerTimeout}.
    */
   public MeshClient client(Duration patience, Duration answerTimeout) {
-    return new MeshClient(peers(), token(), patience, answerTimeout);
+    return new MeshClient(peers(), credentials(), patience, answerTimeout);
   }
 
   private List<URI> peers() {
+    if (urls.isEmpty()) {
+      return List.of(URI.create((keys == null ? "http" : "https") + "://127.0.0.1:7070"));
+    }
     return urls.stream().map(ClientOptions::parse).toList();
   }
 
-  private static Optional<String> token() {
-    return Optional.ofNullable(System.getenv("MESH_HTTP_TOKEN"));
+  private Credentials credentials() {
+    Credentials tls = keys == null ? Credentials.NONE : Credentials.of(keys);
+    return token().map(tls::withToken).orElse(tls);
+  }
+
+  public static Optional<String> token() {
+    return Optional.ofNullable(System.getenv("MESH_HTTP_TOKEN")).filter(token -> !token.isBlank());
   }
 
   private static URI parse(String url) {

@@ -44,6 +44,20 @@ public final class LocalMesh {
    */
   public LocalMesh(
       List<String> command, String javaOptions, Path folder, int count, String settings) {
+    this(command, javaOptions, folder, count, settings, Credentials.NONE);
+  }
+
+  /**
+   * Prepares peers in the same way. If {@code command} makes them secure, {@code credentials} must
+   * have their keys.
+   */
+  public LocalMesh(
+      List<String> command,
+      String javaOptions,
+      Path folder,
+      int count,
+      String settings,
+      Credentials credentials) {
     this.command = List.copyOf(command);
     this.javaOptions = javaOptions;
     this.folder = folder;
@@ -51,7 +65,10 @@ public final class LocalMesh {
     List<Integer> ports = Stream.generate(Ports::free).limit(2L * count).toList();
     this.members =
         IntStream.range(0, count)
-            .mapToObj(i -> Member.of("demo-" + (i + 1), ports.get(2 * i), ports.get(2 * i + 1)))
+            .mapToObj(
+                i ->
+                    Member.of(
+                        "demo-" + (i + 1), ports.get(2 * i), ports.get(2 * i + 1), credentials))
             .toList();
   }
 
@@ -328,9 +345,10 @@ public final class LocalMesh {
    * @param http the port for clients
    */
   private record Member(String name, int port, int http, URI url, MeshClient client) {
-    static Member of(String name, int port, int http) {
-      URI url = URI.create("http://127.0.0.1:" + http);
-      MeshClient client = new MeshClient(List.of(url), Optional.empty(), Duration.ZERO);
+    static Member of(String name, int port, int http, Credentials credentials) {
+      URI url =
+          URI.create((credentials.tls().isPresent() ? "https" : "http") + "://127.0.0.1:" + http);
+      MeshClient client = new MeshClient(List.of(url), credentials, Duration.ZERO);
       return new Member(name, port, http, url, client);
     }
   }

@@ -30,6 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unable to, the
@@ -48,6 +50,7 @@ public final class MeshClient {
   /** The JDK's message for a connection that the server closed. */
   private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
 
+  private static final String MCP = "/mcp?";
   private static final String JSON = "application/json";
   private static final String OCTETS = "application/octet-stream";
   private static final String NDJSON = "application/x-ndjson";
@@ -61,28 +64,30 @@ public final class MeshClient {
   /** Whether a peer has ever answered. Before that, the address is probably wrong: do not retry. */
   private volatile boolean reached;
 
-  private final HttpClient http =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(CONNECT_TIMEOUT)
-          .build();
+  private final HttpClient http;
 
   /**
    * @param peers at least one
    * @param patience how long to retry while no peer can answer, if one has answered before
    */
-  public MeshClient(List<URI> peers, Optional<String> token, Duration patience) {
-    this(peers, token, patience, ANSWER_TIMEOUT);
+  public MeshClient(List<URI> peers, Credentials credentials, Duration patience) {
+    this(peers, credentials, patience, ANSWER_TIMEOUT);
   }
 
   /**
    * @param answerTimeout how long to wait for each answer before another peer is asked
    */
   public MeshClient(
-      List<URI> peers, Optional<String> token, Duration patience, Duration answerTimeout) {
+      List<URI> peers, Credentials credentials, Duration patience, Duration answerTimeout) {
+    HttpClient.Builder builder =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(CONNECT_TIMEOUT);
+    credentials.tls().ifPresent(builder::sslContext);
+    this.http = builder.build();
     this.answerTimeout = answerTimeout;
     this.peers = List.copyOf(peers);
-    this.token = token;
+    this.token = credentials.token();
     this.patience = patience;
   }
 
@@ -168,6 +173,24 @@ public final class MeshClient {
     return json(new String(write(method, path, Map.of(), body).body(), StandardCharsets.UTF_8));
   }
 
+  /**
+   * Sends a message of the Model Context Protocol like {@link #write}, and returns the answer. The
+   * answer to a notification is an empty text.
+   *
+   * @param query the URL's query, without the question mark
+   */
+  public String callMcp(String query, Map<String, String> headers, String message) {
+    return send(
+        new Call(
+            "POST",
+            MCP + query,
+            Duration.ZERO,
+            JSON,
+            BodyPublishers.ofString(message),
+            headers,
+            false));
+  }
+
   /** Gets the bytes and headers of an answer. */
   public HttpResponse<byte[]> read(String path) {
     Call call = new Call("GET", path, Duration.ZERO, OCTETS, BodyPublishers.noBody());
@@ -200,7 +223,7 @@ public final class MeshClient {
       try {
         HttpResponse<T> response = http.send(request(peers.get(peer), call), handler);
         reached = true;
-        if (response.statusCode() < 300) {
+        if (response.statusCode() < 300 || isRpcError(call, response)) {
           return response;
         }
         JsonNode problem = problem(content.apply(response.body()));
@@ -214,7 +237,8 @@ public final class MeshClient {
         failIfSent(call, e instanceof HttpConnectTimeoutException, failure);
       } catch (IOException e) {
         failure = unreachable(peers.get(peer), e);
-        failIfSent(call, e instanceof ConnectException, failure);
+        failIfSent(
+            call, e instanceof ConnectException || e instanceof SSLHandshakeException, failure);
       } catch (InterruptedException e) {
         throw Pause.interrupted();
       }
@@ -228,6 +252,13 @@ public final class MeshClient {
         Pause.millis(PAUSE_MILLIS);
       }
     }
+  }
+
+  /** Returns whether the body is an error of JSON-RPC, which the caller passes on. */
+  private static boolean isRpcError(Call call, HttpResponse<?> response) {
+    return call.path().startsWith(MCP)
+        && response.body() instanceof byte[] body
+        && problem(body).has("jsonrpc");
   }
 
   /** Fails if a write must not be repeated and the peer may have received it. */
@@ -259,13 +290,23 @@ public final class MeshClient {
   }
 
   private static Failure unreachable(URI peer, IOException e) {
+    if (e instanceof SSLException) {
+      return new Failure(
+          peer,
+          ExitCode.NO_QUORUM,
+          "TLS has failed (%s)".formatted(Failures.describe(e).replaceAll(".*Exception: ", "")),
+          "name the mesh's ca.pem with --keys, and use a host that the peer's certificate lists");
+    }
     return new Failure(
         peer,
         ExitCode.NO_QUORUM,
         "no peer answers ("
             + Failures.describe(e).replace(CONNECTION_CLOSED, "the connection was closed")
             + ")",
-        "start one with 'mesh up' or name another with --mesh");
+        "start one with 'mesh up' or name another with --mesh"
+            + (e instanceof ConnectException || peer.getScheme().equals("https")
+                ? ""
+                : "; a secure peer needs https and --keys"));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.mesh.cli.demo;
 
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.LocalMesh;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -122,7 +122,7 @@ public final class DemoCommand implements Callable<Integer> {
   /** Runs all tasks and returns how many seconds that took. */
   private static double runTasks(Console console, LocalMesh mesh, DemoJob job, DemoTally tally) {
     long start = System.nanoTime();
-    MeshClient client = new MeshClient(mesh.urls(), Optional.empty(), PATIENCE);
+    MeshClient client = new MeshClient(mesh.urls(), Credentials.NONE, PATIENCE);
     try (DemoProgress progress = new DemoProgress(console, job.size(), tally)) {
       progress.start();
       new Job(client, PATIENCE, tally).run(job.tasks());

@@ -1,13 +1,16 @@
 package dev.mesh.cli.task;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.OnSignal;
+import dev.mesh.cli.client.Urls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -122,6 +125,7 @@ public final class RunCommand implements Callable<Integer> {
   }
 
   private int run(MeshClient client, RunReport report, String name, Consumer<Job> tasks) {
+    mark(client, name, "begin");
     Job job = new Job(client, patience, report, new Job.Mode(keepOrder, send));
     OnSignal onSignal = new OnSignal(() -> cancel(job, report));
     try {
@@ -129,8 +133,24 @@ public final class RunCommand implements Callable<Integer> {
     } finally {
       onSignal.close();
     }
+    try {
+      mark(client, name, "end");
+    } catch (CliException e) {
+      mesh.console().report("mesh: the job has no report: " + e.getMessage());
+    }
     report.finish(name);
     return report.failures() == 0 ? ExitCode.DONE : ExitCode.SOME_FAILED;
+  }
+
+  /** Lets a peer record the job's beginning or end, and run its hook. */
+  private void mark(MeshClient client, String name, String moment) {
+    JsonNode record =
+        client.post(
+            "/v1/groups/%s/%s".formatted(Urls.encode(name), moment),
+            Console.MAPPER.createObjectNode());
+    if (record.has("warning")) {
+      mesh.console().report("mesh: " + record.path("warning").asText());
+    }
   }
 
   private void cancel(Job job, RunReport report) {

@@ -142,7 +142,7 @@ final class LinkFrames {
   }
 
   private static String getPeer(ByteBuffer in) {
-    byte[] ascii = new byte[in.get()];
+    byte[] ascii = new byte[Byte.toUnsignedInt(in.get())];
     in.get(ascii);
     return new String(ascii, StandardCharsets.US_ASCII);
   }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The receiving end of another peer's stream, which it splits into messages. It closes a stream
@@ -72,11 +73,13 @@ final class LinkReceiver extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    LOG.warn(
-        "The stream from {} at {} is closed: {}",
-        from.map(PeerId::value).orElse("an unknown peer"),
-        context.channel().remoteAddress(),
-        cause.getMessage());
+    // Strangers must not be able to fill the log.
+    LOG.atLevel(from.isPresent() ? Level.WARN : Level.DEBUG)
+        .log(
+            "The stream from {} at {} is closed: {}",
+            from.map(PeerId::value).orElse("an unknown peer"),
+            context.channel().remoteAddress(),
+            cause.getMessage());
     refuse(context);
   }
 }

@@ -4,6 +4,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
@@ -56,20 +61,39 @@ public interface LinkTls {
     }
   }
 
+  /**
+   * Returns a thread for the cryptography of incoming handshakes, so that strangers cannot hold up
+   * the replicas. A connection is closed if too many wait. The thread ends when it is idle.
+   */
+  private static Executor handshakeThread() {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        5,
+        TimeUnit.SECONDS,
+        new ArrayBlockingQueue<>(256),
+        new DefaultThreadFactory("mesh-handshakes", true));
+  }
+
   private static LinkTls with(SSLEngineProvider engines) {
+    Executor handshakes = handshakeThread();
     return new LinkTls() {
       @Override
       public void serve(SocketChannel channel) {
         String host = channel.localAddress().getHostString();
         SSLEngine engine = engines.createServerSSLEngine(host, channel.localAddress().getPort());
         String client = channel.remoteAddress().getHostString();
-        secure(channel, engine, session -> engines.verifyServerSession(client, session));
+        secure(
+            channel,
+            new SslHandler(engine, handshakes),
+            session -> engines.verifyServerSession(client, session));
       }
 
       @Override
       public void connect(SocketChannel channel, String host, int port) {
         SSLEngine engine = engines.createClientSSLEngine(host, port);
-        secure(channel, engine, session -> engines.verifyClientSession(host, session));
+        secure(
+            channel, new SslHandler(engine), session -> engines.verifyClientSession(host, session));
       }
     };
   }
@@ -77,13 +101,12 @@ public interface LinkTls {
   /** Adds TLS to a channel. After the handshake the provider may still refuse the session. */
   @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the end of closing
   private static void secure(
-      SocketChannel channel, SSLEngine engine, Function<SSLSession, Option<Throwable>> verify) {
-    SslHandler handler = new SslHandler(engine);
+      SocketChannel channel, SslHandler handler, Function<SSLSession, Option<Throwable>> verify) {
     handler
         .handshakeFuture()
         .addListener(
             done -> {
-              if (done.isSuccess() && verify.apply(engine.getSession()).isDefined()) {
+              if (done.isSuccess() && verify.apply(handler.engine().getSession()).isDefined()) {
                 channel.close();
               }
             });

@@ -5,6 +5,8 @@ import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Memory;
+import dev.mesh.metrics.Metric;
+import dev.mesh.metrics.Report;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
@@ -31,7 +33,17 @@ public interface MeshApi {
   MeshEvents events();
 
   /** Returns the metrics that this peer has measured. Unknown values are absent. */
-  List<Metric> metrics();
+  Map<Metric, Double> metrics();
+
+  /** Reports on this peer's metrics over the last {@code timeframe}. */
+  CompletionStage<Report> report(Duration timeframe);
+
+  JobApi jobs();
+
+  /**
+   * Moves leaders and looks for neighbours, and describes each change; empty while the peer starts.
+   */
+  Optional<CompletionStage<List<String>>> optimize();
 
   /** Returns the tasks of the mesh; empty while the peer starts. */
   Optional<Tasks> tasks();

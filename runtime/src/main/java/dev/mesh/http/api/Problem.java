@@ -6,6 +6,7 @@ import dev.mesh.decision.DecisionException;
 import dev.mesh.lock.LockException;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.swarm.SwarmException;
 import dev.mesh.task.TasksException;
 import java.util.Locale;
 import java.util.Optional;
@@ -38,6 +39,10 @@ public final class Problem extends RuntimeException {
   /** Returns the problem of a request that is invalid and will always fail. */
   public static Problem invalid(String message) {
     return new Problem(400, "invalid", message);
+  }
+
+  public static Problem forbidden(String message) {
+    return new Problem(403, "forbidden", message);
   }
 
   /** Returns the problem of a JSON object that lacks a field. */
@@ -76,6 +81,9 @@ public final class Problem extends RuntimeException {
     }
     if (failure instanceof DecisionException it) {
       return of(it, it.code(), it.code().httpStatus(), it.outcomeKnown());
+    }
+    if (failure instanceof SwarmException refusal) {
+      return invalid(refusal.getMessage());
     }
     if (failure instanceof LockException refusal) {
       return of(refusal);

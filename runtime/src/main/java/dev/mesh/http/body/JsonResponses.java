@@ -53,6 +53,9 @@ public final class JsonResponses {
       LOG.error("A request failed", problem);
     }
     HttpResponse response = json(problem.status(), problem.json());
+    if (problem.status() == StatusCodes.UNAUTHORIZED.intValue()) {
+      return response.addHeader(RawHeader.create("WWW-Authenticate", "Bearer"));
+    }
     return problem
         .retryAfterSeconds()
         .map(seconds -> response.addHeader(RawHeader.create("Retry-After", seconds.toString())))

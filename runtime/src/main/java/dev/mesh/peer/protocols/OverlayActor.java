@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -59,6 +60,11 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   record Unlinked(OverlayMessage.Unlink message) implements FromPeer {}
 
   record Exchanged(OverlayMessage.Shuffle message) implements FromPeer {}
+
+  /**
+   * An operator's request to look for neighbours now. It comes by the actor system's event stream.
+   */
+  public record Search() implements Command {}
 
   private record Updated(PeerUpdate update) implements Command {}
 
@@ -111,6 +117,10 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
                 HealthChanged.class,
                 FactsChanged.class,
                 ReputationsChanged.class));
+    context
+        .getSystem()
+        .eventStream()
+        .tell(new EventStream.Subscribe<>(Search.class, context.getSelf().narrow()));
     context.getSelf().tell(Round.INSTANCE); // after the latest updates
     timers.startTimerWithFixedDelay(Round.INSTANCE, round);
   }
@@ -121,6 +131,7 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
         .onMessage(FromPeer.class, it -> handle(new Input.Received(it.message())))
         .onMessage(Updated.class, this::onUpdated)
         .onMessage(Round.class, round -> onRound())
+        .onMessage(Search.class, search -> onSearch())
         .build();
   }
 
@@ -149,6 +160,14 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
     }
     handle(new Input.PeersKnown(candidates()));
     return handle(new Input.Round());
+  }
+
+  private Behavior<Command> onSearch() {
+    return handle(
+        new Input.Search(
+            candidates().stream()
+                .filter(it -> !failedIncarnations.containsKey(it.peer()))
+                .toList()));
   }
 
   /** Returns the registered peers whose address and zone are known. */

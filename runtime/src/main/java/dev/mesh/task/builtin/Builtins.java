@@ -25,10 +25,11 @@ public final class Builtins {
       Handlers handlers, TaskSettings settings, Function<String, Memory> memory) {
     handlers.put("echo", context -> CompletableFuture.completedFuture(context.payload()));
     handlers.put("sleep", Builtins::sleep);
-    handlers.put("sha256", FileKinds::sha256);
-    handlers.put("wordcount", FileKinds::wordCount);
-    if (settings.allowExec()) {
-      handlers.put("exec", new ExecKind(settings.maxPayload(), memory));
+    FileKinds files = new FileKinds(settings.readableFolders());
+    handlers.put("sha256", files::sha256);
+    handlers.put("wordcount", files::wordCount);
+    if (!settings.exec().allowed().isEmpty()) {
+      handlers.put("exec", new ExecKind(settings.exec(), settings.maxPayload(), memory));
     }
   }
 

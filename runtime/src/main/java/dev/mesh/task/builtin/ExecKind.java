@@ -8,6 +8,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.service.ExecSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,8 @@ import java.util.function.Function;
  * SentFile}), {@code {}} in the command stands for the file's path; without this placeholder, the
  * path is the last argument.
  *
+ * <p>{@link ExecSettings} limits the programs, their environment and their time.
+ *
  * <p>While the command runs, the latest line of its output is the progress of the task.
  *
  * <p>The result is {@code {"exitCode", "stdout", "stderr", "truncated"}}. It has at most {@value
@@ -40,13 +43,15 @@ final class ExecKind implements TaskHandler {
   private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final String PLACEHOLDER = "{}";
 
+  private final ExecSettings settings;
   private final int maxResult;
   private final Function<String, Memory> memory;
 
   /**
    * @param memory returns a namespace of the shared memory
    */
-  ExecKind(int maxResult, Function<String, Memory> memory) {
+  ExecKind(ExecSettings settings, int maxResult, Function<String, Memory> memory) {
+    this.settings = settings;
     this.maxResult = maxResult;
     this.memory = memory;
   }
@@ -78,7 +83,12 @@ final class ExecKind implements TaskHandler {
       process.getOutputStream().close();
       CompletableFuture<Output> stdout = read(process.getInputStream(), context::progress);
       CompletableFuture<Output> stderr = read(process.getErrorStream(), line -> {});
-      int exitCode = process.waitFor();
+      if (!process.waitFor(settings.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
+        throw new PermanentFailure(
+            "'%s' was killed after %s; divide the work, or raise mesh.tasks.exec.timeout"
+                .formatted(command.get(0), settings.timeout()));
+      }
+      int exitCode = process.exitValue();
       return CompletableFuture.completedFuture(
           result(
               command, exitCode, stdout.get(5, TimeUnit.SECONDS), stderr.get(5, TimeUnit.SECONDS)));
@@ -100,9 +110,16 @@ final class ExecKind implements TaskHandler {
     return command;
   }
 
-  private static Process start(List<String> command) {
+  private Process start(List<String> command) {
+    if (!settings.isAllowed(command.get(0))) {
+      throw new PermanentFailure(
+          "this peer may run only %s; add '%s' to --allow-exec or mesh.tasks.exec.allow"
+              .formatted(String.join(", ", settings.allowed()), command.get(0)));
+    }
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().keySet().retainAll(settings.environment());
     try {
-      return new ProcessBuilder(command).start();
+      return builder.start();
     } catch (IOException e) {
       String why = Failures.describe(e).replaceAll("^.* error=\\d+, ", "");
       throw new PermanentFailure("cannot run '" + command.get(0) + "': " + why);

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,13 +29,17 @@ import java.util.concurrent.CompletionStage;
 final class FileKinds {
   private static final int CHUNK = 64 * 1024;
 
-  private FileKinds() {}
+  private final Optional<List<Path>> readableFolders;
+
+  FileKinds(Optional<List<Path>> readableFolders) {
+    this.readableFolders = readableFolders;
+  }
 
   /**
    * Returns the SHA-256 of the file in hexadecimal, or that of the payload if the payload names no
    * file.
    */
-  static CompletionStage<byte[]> sha256(TaskContext context) throws IOException {
+  CompletionStage<byte[]> sha256(TaskContext context) throws IOException {
     MessageDigest digest = digest();
     Optional<Path> file = file(context);
     try (InputStream in =
@@ -46,7 +51,7 @@ final class FileKinds {
   }
 
   /** Counts lines, words and bytes like {@code wc}: {@code {"lines", "words", "bytes"}}. */
-  static CompletionStage<byte[]> wordCount(TaskContext context) throws IOException {
+  CompletionStage<byte[]> wordCount(TaskContext context) throws IOException {
     Path file =
         file(context)
             .orElseThrow(
@@ -83,9 +88,23 @@ final class FileKinds {
     }
   }
 
-  private static InputStream open(Path file) throws IOException {
-    if (Files.isDirectory(file)) {
-      throw new PermanentFailure(file + " is a folder, not a file");
+  private static boolean isBelow(Path file, Path folder) {
+    try {
+      return file.toRealPath().startsWith(folder.toRealPath());
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private InputStream open(Path file) throws IOException {
+    if (readableFolders.isPresent()
+        && readableFolders.get().stream().noneMatch(folder -> isBelow(file, folder))) {
+      throw new PermanentFailure(
+          "there is no '%s' that tasks may read; check the path, or add its folder to mesh.tasks.readable-folders"
+              .formatted(file));
+    }
+    if (Files.exists(file) && !Files.isRegularFile(file)) {
+      throw new PermanentFailure(file + " is a folder, a device or a pipe, not a file");
     }
     try {
       return Files.newInputStream(file);

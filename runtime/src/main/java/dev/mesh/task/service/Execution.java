@@ -49,6 +49,7 @@ final class Execution implements TaskContext, Runnable {
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile boolean cancelled;
   private volatile long startedAt;
+  private volatile TaskSpans spans = TaskSpans.NONE;
   private Thread thread;
 
   Execution(
@@ -84,8 +85,9 @@ final class Execution implements TaskContext, Runnable {
     try {
       executions.started(run.award()); // writes a file, which an interrupt would close
       listener.started(run.id());
+      spans = TaskSpans.start(run);
       enter();
-      CompletionStage<byte[]> stage = handler.handle(this);
+      CompletionStage<byte[]> stage = spans.inAttempt(() -> handler.handle(this));
       if (stage == null) {
         fail(
             Outcome.PERMANENT_FAILURE,
@@ -172,8 +174,10 @@ final class Execution implements TaskContext, Runnable {
     if (ended.getCount() > 0) {
       ended.countDown();
       steps.cancel();
-      executions.ended(run.id());
-      listener.ended(run.id(), outcome, output, System.nanoTime() - startedAt);
+      spans.end(outcome, output);
+      long nanos = System.nanoTime() - startedAt;
+      executions.ended(run.id(), outcome, nanos);
+      listener.ended(run.id(), outcome, output, nanos);
     }
   }
 
@@ -223,7 +227,7 @@ final class Execution implements TaskContext, Runnable {
 
   @Override
   public byte[] step(String name, Callable<byte[]> work) throws Exception {
-    return steps.step(name, work);
+    return steps.step(name, () -> spans.inStep(name, work));
   }
 
   @Override

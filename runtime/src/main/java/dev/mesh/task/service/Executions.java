@@ -43,6 +43,7 @@ public final class Executions implements AutoCloseable {
   private final int maxResult;
   private final Optional<ExecutionLog> log;
   private final Supplier<Tasks> tasks;
+  private final AttemptCounts counts;
 
   /** The runs that wait for a slot or have not ended. */
   private final Map<AwardId, Execution> open = new ConcurrentHashMap<>();
@@ -58,7 +59,9 @@ public final class Executions implements AutoCloseable {
       int slots,
       int maxResult,
       Optional<ExecutionLog> log,
+      AttemptCounts counts,
       Supplier<Tasks> tasks) {
+    this.counts = counts;
     this.handlers = handlers;
     this.threads = Executors.newFixedThreadPool(slots, Executions::thread);
     this.maxResult = maxResult;
@@ -117,7 +120,8 @@ public final class Executions implements AutoCloseable {
     }
   }
 
-  void ended(AwardId run) {
+  void ended(AwardId run, Outcome outcome, long nanos) {
+    counts.count(outcome, nanos);
     open.remove(run);
   }
 

@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
@@ -141,7 +142,23 @@ final class MeshClaims implements TaskClaims {
         award.token(),
         spec.deadline() == Long.MAX_VALUE
             ? Optional.empty()
-            : Optional.of(Instant.ofEpochMilli(spec.deadline())));
+            : Optional.of(Instant.ofEpochMilli(spec.deadline())),
+        award.content().readTrace().map(Trace::traceparent));
+  }
+
+  @Override
+  public CompletionStage<Ready> ready(Set<String> kinds, Optional<String> session) {
+    kinds.forEach(Task::checkKind);
+    return ledger
+        .call(number -> new Call.ListReady(number, kinds, session, MAX_READY), Duration.ZERO)
+        .thenApply(Answer.Ready.class::cast)
+        .thenApply(answer -> new Ready(previews(answer.ready()), previews(answer.held())));
+  }
+
+  private static List<Preview> previews(List<Answer.Preview> tasks) {
+    return tasks.stream()
+        .map(it -> new Preview(it.id(), it.kind(), it.priority(), it.payload()))
+        .toList();
   }
 
   @Override

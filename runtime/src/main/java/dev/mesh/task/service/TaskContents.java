@@ -6,10 +6,12 @@ import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.Optional;
 
 /** Converts the tasks of applications to the form that the ledger keeps. */
 final class TaskContents {
@@ -31,7 +33,12 @@ final class TaskContents {
             new Predecessors(relations.after(), relations.anyEnd()),
             relations.limit().map(TaskContents::limit),
             relations.group());
-    return TaskContent.of(spec, task.payload());
+    Optional<Trace> trace =
+        relations
+            .traceparent()
+            .or(TaskSpans::currentTraceparent)
+            .map(parent -> new Trace(parent, System.currentTimeMillis()));
+    return TaskContent.of(spec, task.payload(), trace);
   }
 
   private static Limit limit(Task.Limit limit) {

@@ -3,8 +3,10 @@ package dev.mesh.task.service;
 import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.security.PeerKeys;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -12,12 +14,14 @@ import java.util.Optional;
  *
  * @param maxPayload the maximum size of a payload or a result, in bytes
  * @param slots the number of tasks that this peer runs at once
+ * @param readableFolders the folders whose files the built-in kinds may read; empty for all files
  */
 public record TaskSettings(
     int maxPayload,
     DeskSettings ledger,
     int slots,
-    boolean allowExec,
+    ExecSettings exec,
+    Optional<List<Path>> readableFolders,
     NotifySettings notifications,
     Optional<Path> executionLog) {
   private static final int MIB = 1 << 20;
@@ -44,7 +48,11 @@ public record TaskSettings(
             backoff(tasks, "retry-backoff-max"),
             LOST_AFTER_MILLIS),
         slots == 0 ? Runtime.getRuntime().availableProcessors() : slots,
-        tasks.config().getBoolean("allow-exec"),
+        ExecSettings.of(tasks.sub("exec")),
+        root.getString(PeerKeys.SETTING).isEmpty()
+            ? Optional.empty()
+            : Optional.of(
+                tasks.config().getStringList("readable-folders").stream().map(Path::of).toList()),
         NotifySettings.of(tasks.sub("notify")),
         log.isEmpty() ? Optional.empty() : Optional.of(tasks.parsed("execution-log", Path::of)));
   }

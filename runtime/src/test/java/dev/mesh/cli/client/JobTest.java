@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -134,7 +133,7 @@ class JobTest {
 
   private MeshClient client(Duration patience) {
     List<URI> peers = List.of(URI.create(first.url()), URI.create(second.url()));
-    return new MeshClient(peers, Optional.empty(), patience);
+    return new MeshClient(peers, Credentials.NONE, patience);
   }
 
   private static Iterator<ObjectNode> tasks(int count) {

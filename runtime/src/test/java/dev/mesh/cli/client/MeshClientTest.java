@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -46,7 +45,7 @@ class MeshClientTest {
 
   private void write() {
     URI peer = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-    new MeshClient(List.of(peer), Optional.empty(), Duration.ofSeconds(10))
+    new MeshClient(List.of(peer), Credentials.NONE, Duration.ofSeconds(10))
         .write("PUT", "/v1/memory/default/key", Map.of(), new byte[1]);
   }
 

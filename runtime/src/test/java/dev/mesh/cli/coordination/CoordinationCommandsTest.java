@@ -1,26 +1,23 @@
 package dev.mesh.cli.coordination;
 
+import static dev.mesh.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
-import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.MeshClient;
-import dev.mesh.cli.client.Ports;
 import dev.mesh.lock.Lease;
 import dev.mesh.lock.Session;
-import dev.mesh.node.MeshNode;
+import dev.mesh.node.TestNode;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskStatus;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,9 +25,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -51,21 +46,13 @@ import org.junit.jupiter.params.provider.ValueSource;
  * routes, too.
  */
 class CoordinationCommandsTest {
-  private static MeshNode node;
+  private static TestNode node;
   private static Mesh mesh;
 
   @BeforeAll
   static void start(@TempDir Path folder) {
-    Map<String, Object> settings =
-        Map.of(
-            "mesh.data-dir",
-            folder.toString(),
-            "mesh.http.port",
-            0,
-            "pekko.remote.artery.canonical.port",
-            Ports.free());
-    node = MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)));
-    mesh = get(node.mesh().orElseThrow().ready());
+    node = TestNode.start(folder, "");
+    mesh = node.mesh();
   }
 
   @AfterAll
@@ -78,23 +65,12 @@ class CoordinationCommandsTest {
   }
 
   private static String url() {
-    return "http://127.0.0.1:" + node.httpAddress().getPort();
+    return node.node().url();
   }
 
   /** Runs a command, checks its exit code, and returns all that it has printed. */
   private static String run(int exitCode, String words, String... more) {
-    List<String> arguments = new ArrayList<>(List.of(words.split(" ", -1)));
-    arguments.add("--mesh=" + url());
-    arguments.addAll(List.of(more));
-    StringWriter text = new StringWriter();
-    PrintWriter out = new PrintWriter(text, true);
-    assertEquals(
-        exitCode, Main.execute(out, out, arguments.toArray(String[]::new)), text::toString);
-    return text.toString().strip();
-  }
-
-  private static void assertHas(String part, String text) {
-    assertTrue(text.contains(part), text);
+    return node.run(exitCode, words, more);
   }
 
   @Test
@@ -192,7 +168,7 @@ class CoordinationCommandsTest {
     assertEquals(List.of("v2", "v2"), List.copyOf(handled));
     assertHas(id, run(0, "decision"));
     JsonNode metrics =
-        new MeshClient(List.of(URI.create(url())), Optional.empty(), Duration.ZERO)
+        new MeshClient(List.of(URI.create(url())), Credentials.NONE, Duration.ZERO)
             .get("/v1/metrics")
             .path("consensus");
     assertTrue(metrics.path("decisionLatencyMs").asDouble() > 0, metrics::toString);

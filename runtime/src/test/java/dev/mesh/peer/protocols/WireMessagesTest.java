@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Messages between peers survive serialization, and keep to the sizes that the cores assume. */
 class WireMessagesTest {
-  private static final ActorTestKit KIT = ActorTestKit.create();
+  static final ActorTestKit KIT = ActorTestKit.create();
 
   private static final PeerId A = new PeerId("a");
   private static final PeerId B = new PeerId("b");

@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -31,12 +33,12 @@ class BuiltinsTest {
   @TempDir private Path folder;
 
   BuiltinsTest() {
-    Builtins.register(handlers, settings(true), name -> memory);
+    Builtins.register(handlers, settings("allow = [\"*\"]"), name -> memory);
   }
 
-  private static TaskSettings settings(boolean allowExec) {
+  private static TaskSettings settings(String exec) {
     return TaskSettings.of(
-        ConfigFactory.parseString("mesh.tasks.allow-exec = " + allowExec)
+        ConfigFactory.parseString("mesh.tasks.exec {" + exec + "}")
             .withFallback(ConfigFactory.load()));
   }
 
@@ -93,6 +95,28 @@ class BuiltinsTest {
     }
     assertThrows(PermanentFailure.class, () -> run("wordcount", quoted(folder)));
     assertThrows(PermanentFailure.class, () -> run("wordcount", "no json"));
+  }
+
+  @Test
+  void execRunsOnlyTheAllowedProgramsWithTheAllowedVariables() throws Exception {
+    Builtins.register(handlers, settings("allow = [env], environment = [PATH]"), name -> memory);
+
+    JsonNode result = Json.MAPPER.readTree(run("exec", "{\"command\": [\"env\"]}"));
+    assertEquals("PATH=" + System.getenv("PATH") + "\n", result.get("stdout").asText());
+    PermanentFailure refusal =
+        assertThrows(
+            PermanentFailure.class, () -> run("exec", "{\"command\": [\"/usr/bin/env\"]}"));
+    assertTrue(refusal.getMessage().contains("may run only env"), refusal.getMessage());
+  }
+
+  @Test
+  void execKillsAProgramThatTakesTooLong() {
+    Builtins.register(handlers, settings("allow = [sleep], timeout = 100ms"), name -> memory);
+
+    PermanentFailure failure =
+        assertThrows(
+            PermanentFailure.class, () -> run("exec", "{\"command\": [\"sleep\", \"999\"]}"));
+    assertTrue(failure.getMessage().contains("mesh.tasks.exec.timeout"), failure.getMessage());
   }
 
   @Test
@@ -168,7 +192,7 @@ class BuiltinsTest {
   @Test
   void offersExecOnlyIfItIsAllowed() {
     Handlers others = new Handlers(() -> {});
-    Builtins.register(others, settings(false), name -> memory);
+    Builtins.register(others, settings(""), name -> memory);
     assertFalse(others.kinds().contains("exec"));
     assertTrue(handlers.kinds().contains("exec"));
   }
@@ -230,6 +254,29 @@ class BuiltinsTest {
     @Override
     public boolean version(String name) {
       return true;
+    }
+  }
+
+  @Test
+  void aSecurePeerReadsOnlyFilesInTheListedFolders() throws Exception {
+    Path open = Files.createDirectory(folder.resolve("open"));
+    Path secret = Files.writeString(folder.resolve("secret"), "x");
+    Map<String, Object> secure =
+        Map.of(
+            "mesh.security.keys", "a.pem", "mesh.tasks.readable-folders", List.of(open.toString()));
+    Builtins.register(
+        handlers,
+        TaskSettings.of(ConfigFactory.parseMap(secure).withFallback(ConfigFactory.load())),
+        name -> memory);
+
+    assertEquals(
+        run("sha256", "x"), run("sha256", quoted(Files.copy(secret, open.resolve("copy")))));
+    for (Path path :
+        List.of(
+            secret,
+            open.resolve("../secret"),
+            Files.createSymbolicLink(open.resolve("link"), secret))) {
+      assertThrows(PermanentFailure.class, () -> run("sha256", quoted(path)));
     }
   }
 }

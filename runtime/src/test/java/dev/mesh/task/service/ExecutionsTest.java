@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class ExecutionsTest {
   private final Handlers handlers = new Handlers(() -> {});
   private final Executions executions =
-      new Executions(handlers, 1, 100, Optional.empty(), () -> null);
+      new Executions(handlers, 1, 100, Optional.empty(), new AttemptCounts(), () -> null);
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final BlockingQueue<CompletableFuture<byte[]>> stages = new LinkedBlockingQueue<>();
 

@@ -94,6 +94,8 @@ final class CallHandler {
       signal(caller, it);
     } else if (call instanceof Call.Claim it) {
       claims.add(caller, it, timeAfter(it.waitMillis()));
+    } else if (call instanceof Call.ListReady it) {
+      replies.answer(caller, claims.listReady(it));
     } else if (call instanceof Call.Assign it) {
       assign(caller, it);
     } else if (call instanceof Call.Progress it) {

@@ -1,17 +1,24 @@
 package dev.mesh.protocols.tasks.desk;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Answer.Preview;
+import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
@@ -21,6 +28,10 @@ import java.util.function.BiConsumer;
 final class Claims {
   /** Tasks are added to an answer while it is smaller than this. */
   private static final int MAX_ANSWER_BYTES = 256 * 1024;
+
+  private static final int PREVIEW_BYTES = 400;
+  private static final Comparator<Preview> BY_PRIORITY =
+      Comparator.comparingInt(Preview::priority).reversed().thenComparing(Preview::id);
 
   /** A claim that has no task yet. */
   private record Waiting(PeerId caller, Claim claim, long until) {}
@@ -58,13 +69,66 @@ final class Claims {
     if (awarding.contains(claim.worker())) {
       return; // a repeated call, which will be answered soon
     }
-    List<AwardedTask> held = claim.repeated() ? held(claim.worker()) : List.of();
+    List<AwardedTask> held = alreadyHeld(claim);
     if (!held.isEmpty()) {
       answers.accept(caller, new Answer.Claimed(claim.number(), held));
     } else {
       waiting.removeIf(it -> it.claim().worker().equals(claim.worker())); // a repeated call
       waiting.add(new Waiting(caller, claim, until));
     }
+  }
+
+  /**
+   * Returns the wanted tasks that the program has got before. The program may have missed the
+   * earlier answer.
+   */
+  private List<AwardedTask> alreadyHeld(Claim claim) {
+    if (claim.wanted().task().isPresent()) {
+      return claim
+          .wanted()
+          .task()
+          .flatMap(state::openTask)
+          .filter(task -> isHeldUnder(claim.worker().session(), task))
+          .map(AwardedTask::of)
+          .stream()
+          .toList();
+    }
+    return claim.repeated() ? held(claim.worker()) : List.of();
+  }
+
+  private static boolean isHeldUnder(Optional<String> session, TaskRecord task) {
+    return session.isPresent()
+        && task.isHeld()
+        && task.award().orElseThrow().worker().session().equals(session);
+  }
+
+  Answer.Ready listReady(Call.ListReady call) {
+    TreeSet<Preview> ready = new TreeSet<>(BY_PRIORITY);
+    List<Preview> held = new ArrayList<>();
+    for (TaskRecord task : state.openTasks()) {
+      Preview preview = preview(task);
+      if (isHeldUnder(call.session(), task) && held.size() < call.limit()) {
+        held.add(preview);
+      } else if ((call.kinds().isEmpty() || call.kinds().contains(preview.kind()))
+          && (ready.size() < call.limit() || BY_PRIORITY.compare(preview, ready.last()) < 0)
+          && queue.isReady(task, preview.kind())) {
+        ready.add(preview);
+        if (ready.size() > call.limit()) {
+          ready.pollLast();
+        }
+      }
+    }
+    return new Answer.Ready(call.number(), List.copyOf(ready), held);
+  }
+
+  private static Preview preview(TaskRecord task) {
+    TaskSpec spec = task.content().readSpec();
+    Bytes payload = task.content().payload();
+    return new Preview(
+        task.id(),
+        Requirement.fromBytes(spec.requirement()).kind(),
+        spec.priority(),
+        payload.slice(0, Math.min(payload.length(), PREVIEW_BYTES)));
   }
 
   /** Returns the tasks that an earlier answer to this claim had. */

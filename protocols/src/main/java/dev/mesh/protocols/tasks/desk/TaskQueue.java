@@ -255,6 +255,13 @@ final class TaskQueue {
     return next.flatMap(state::openTask);
   }
 
+  /** Returns whether a task waits only for a worker. */
+  boolean isReady(TaskRecord task, String kind) {
+    return waitingTask(task.id()).isPresent()
+        && !state.isPaused(kind)
+        && obstacle(task, task.content().readSpec()).isEmpty();
+  }
+
   private Optional<String> next(Wanted wanted) {
     return wanted.task().isPresent()
         ? wanted.task().filter(id -> mayStart(id) && waiting.remove(id, requirement(id)))
@@ -275,6 +282,11 @@ final class TaskQueue {
   /** Returns the reason why a task waits, as a text for users. */
   String why(TaskRecord task) {
     TaskSpec spec = task.content().readSpec();
+    return obstacle(task, spec).orElseGet(() -> waiting.why(task.id(), spec.requirement()));
+  }
+
+  /** Returns what a task waits for, apart from a worker and the end of a pause. */
+  private Optional<String> obstacle(TaskRecord task, TaskSpec spec) {
     long earliest = Math.max(task.tries().notBefore(), spec.notBefore());
     return openWait(task)
         .map(wait -> why(wait, task.steps().until()))
@@ -283,7 +295,6 @@ final class TaskQueue {
             () ->
                 earliest > desk.now()
                     ? Optional.of("it starts at " + Instant.ofEpochMilli(earliest) + " or later")
-                    : limited.why(task.id()))
-        .orElseGet(() -> waiting.why(task.id(), spec.requirement()));
+                    : limited.why(task.id()));
   }
 }

@@ -19,9 +19,17 @@ import java.util.zip.Checksum;
 public record TaskContent(long digest, Bytes spec, Bytes payload) {
 
   public static TaskContent of(TaskSpec spec, Bytes payload) {
+    return of(spec, payload, Optional.empty());
+  }
+
+  /**
+   * Encodes a task. The trace is not part of the digest, because a repeated submission has another
+   * span.
+   */
+  public static TaskContent of(TaskSpec spec, Bytes payload, Optional<Trace> trace) {
     long digest =
         (digest(new CRC32C(), spec, payload) << Integer.SIZE) | digest(new CRC32(), spec, payload);
-    return new TaskContent(digest, spec.toBytes(), payload);
+    return new TaskContent(digest, spec.toBytes(trace), payload);
   }
 
   /**
@@ -42,7 +50,11 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   }
 
   public TaskSpec readSpec() {
-    return TaskSpec.fromBytes(spec);
+    return TaskSpec.readFrom(new BinaryReader(spec));
+  }
+
+  public Optional<Trace> readTrace() {
+    return TaskSpec.readTrace(spec);
   }
 
   public boolean hasPredecessors() {

@@ -34,18 +34,26 @@ public record TaskSpec(
   private static final int LIMIT = 2;
   private static final int GROUP = 4;
 
-  Bytes toBytes() {
+  private static final int TRACE = 8;
+
+  /**
+   * Returns the binary form. The task's trace follows the spec, so that tasks without one need no
+   * byte for it.
+   */
+  Bytes toBytes(Optional<Trace> trace) {
     BinaryWriter out = new BinaryWriter(FIXED_BYTES + requirement.length());
     out.u8(
         (after.isEmpty() ? 0 : PREDECESSORS)
             | (limit.isPresent() ? LIMIT : 0)
-            | (group.isPresent() ? GROUP : 0));
+            | (group.isPresent() ? GROUP : 0)
+            | (trace.isPresent() ? TRACE : 0));
     out.u8(priority).u8(retries).i64(notBefore).i64(deadline).bytes(requirement);
     if (!after.isEmpty()) {
       after.writeTo(out);
     }
     limit.ifPresent(it -> it.writeTo(out));
     group.ifPresent(out::text);
+    trace.ifPresent(it -> out.text(it.traceparent()).i64(it.submittedAtMillis()));
     return out.done();
   }
 
@@ -59,8 +67,16 @@ public record TaskSpec(
     return (spec.at(0) & GROUP) != 0;
   }
 
-  static TaskSpec fromBytes(Bytes bytes) {
-    BinaryReader in = new BinaryReader(bytes);
+  static Optional<Trace> readTrace(Bytes spec) {
+    if ((spec.at(0) & TRACE) == 0) {
+      return Optional.empty();
+    }
+    BinaryReader in = new BinaryReader(spec);
+    readFrom(in);
+    return Optional.of(new Trace(in.text(), in.i64()));
+  }
+
+  static TaskSpec readFrom(BinaryReader in) {
     int flags = in.u8();
     int priority = (byte) in.u8();
     int retries = in.u8();

@@ -31,8 +31,12 @@ class ClaimsTest {
   private final DeskFixture desk = new DeskFixture();
 
   private Claim claim(Optional<String> task, int max, long wait) {
+    return claim(SESSION, task, max, wait);
+  }
+
+  private Claim claim(String session, Optional<String> task, int max, long wait) {
     long number = desk.nextCall();
-    WorkerId worker = new WorkerId(new PeerId("script"), number, Optional.of(SESSION));
+    WorkerId worker = new WorkerId(new PeerId("script"), number, Optional.of(session));
     return new Claim(
         number, worker, new Wanted(Set.of("work"), Set.of(), task, max), wait, true, false);
   }
@@ -86,8 +90,19 @@ class ClaimsTest {
     desk.submit("t");
     desk.call(claim(Optional.of("t"), 1, 0));
     assertEquals(List.of("t"), ids());
-    desk.call(claim(Optional.of("t"), 1, 0));
+    desk.call(claim("other session", Optional.of("t"), 1, 0));
     assertEquals(List.of(), ids());
+  }
+
+  @Test
+  void aSessionThatHoldsATaskGetsItAgainWithTheSameToken() {
+    desk.submit("t");
+    desk.call(claim(Optional.of("t"), 1, 0));
+    List<AwardedTask> first = claimed();
+
+    desk.changeLeader();
+    desk.call(claim(Optional.of("t"), 1, 0));
+    assertEquals(first, claimed());
   }
 
   @Test

@@ -1,4 +1,4 @@
-package dev.mesh.http;
+package dev.mesh.http.json;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Locale;
 
 /** Writes the answer of {@code GET /v1/status}: what is wrong with the mesh. */
-final class DiagnosisJson {
+public final class DiagnosisJson {
   private DiagnosisJson() {}
 
-  static ObjectNode write(Diagnosis diagnosis) {
+  public static ObjectNode write(Diagnosis diagnosis) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     String verdict = diagnosis.status().name().toLowerCase(Locale.ROOT).replace('_', '-');
     json.put("verdict", verdict);

@@ -1,4 +1,4 @@
-package dev.mesh.http;
+package dev.mesh.http.json;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -8,18 +8,18 @@ import java.util.Collection;
 import java.util.Locale;
 
 /** Writes the mesh's events as JSON. A new kind of event needs a case in {@link #write}. */
-final class EventJson {
+public final class EventJson {
   private EventJson() {}
 
   /** Returns the name of an event's type, such as {@code peer-suspected}. */
-  static String name(MeshEvent.What what) {
+  public static String name(MeshEvent.What what) {
     return what.getClass()
         .getSimpleName()
         .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
         .toLowerCase(Locale.ROOT);
   }
 
-  static ObjectNode write(MeshEvent event) {
+  public static ObjectNode write(MeshEvent event) {
     ObjectNode json =
         JsonNodeFactory.instance
             .objectNode()

@@ -1,4 +1,4 @@
-package dev.mesh.http;
+package dev.mesh.http.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -10,11 +10,13 @@ import dev.mesh.http.body.JsonFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
@@ -23,7 +25,7 @@ import java.util.Set;
  * the remedy.
  */
 public final class TaskJson {
-  private static final Set<String> FIELDS =
+  public static final Set<String> FIELDS =
       Set.of(
           "id",
           "kind",
@@ -39,8 +41,8 @@ public final class TaskJson {
           "afterAny",
           "limit",
           "group",
-          "notify");
-
+          "notify",
+          "traceparent");
   private static final Set<String> LIMIT_FIELDS = Set.of("key", "max", "per");
 
   private TaskJson() {}
@@ -61,7 +63,7 @@ public final class TaskJson {
   }
 
   /** Parses a task. */
-  static Task parse(byte[] json) {
+  public static Task parse(byte[] json) {
     return parse(object(json));
   }
 
@@ -73,7 +75,7 @@ public final class TaskJson {
   }
 
   /** Parses a task that is part of another object. */
-  static Task parse(ObjectNode root) {
+  public static Task parse(ObjectNode root) {
     Json.refuseUnknownFields("a task", root, FIELDS);
     Task task =
         Task.of(
@@ -94,6 +96,7 @@ public final class TaskJson {
     task = JsonFields.time(root, "deadline").map(task::deadline).orElse(task);
     task = JsonFields.text(root, "group").map(task::group).orElse(task);
     task = JsonFields.text(root, "notify").map(TaskJson::url).map(task::notifyUrl).orElse(task);
+    task = JsonFields.text(root, "traceparent").map(task::traceparent).orElse(task);
     return limit(root, after(root, task));
   }
 
@@ -138,7 +141,7 @@ public final class TaskJson {
   }
 
   /** Writes everything that is known about a task. */
-  static ObjectNode write(TaskView view) {
+  public static ObjectNode write(TaskView view) {
     ObjectNode json = brief(view);
     json.put("kind", view.kind());
     view.peer().map(PeerId::value).ifPresent(peer -> json.put("peer", peer));
@@ -172,8 +175,20 @@ public final class TaskJson {
     return json;
   }
 
+  public static ArrayNode writeClaimed(List<TaskClaims.Claimed> tasks) {
+    ArrayNode json = JsonNodeFactory.instance.arrayNode();
+    for (TaskClaims.Claimed task : tasks) {
+      ObjectNode one = json.addObject().put("id", task.id()).put("kind", task.kind());
+      Json.putBytes(one, "payload", task.payload());
+      one.put("attempt", task.attempt()).put("token", task.token());
+      task.deadline().ifPresent(time -> one.put("deadline", time.toString()));
+      task.traceparent().ifPresent(span -> one.put("traceparent", span));
+    }
+    return json;
+  }
+
   /** Writes a task's id and status, the answer to a submission. */
-  static ObjectNode brief(TaskView view) {
+  public static ObjectNode brief(TaskView view) {
     return JsonNodeFactory.instance
         .objectNode()
         .put("id", view.id())

@@ -1,4 +1,4 @@
-package dev.mesh.http;
+package dev.mesh.http.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -25,13 +25,13 @@ import java.util.Set;
  * Writes entries of the shared memory as JSON, and reads transactions. The field {@code value}
  * holds a value that is valid UTF-8; {@code valueBase64} holds any other value.
  */
-final class MemoryJson {
+public final class MemoryJson {
   private MemoryJson() {}
 
   /**
    * Writes a page of entries. If there are more, {@code after} is the parameter for the next page.
    */
-  static ObjectNode write(Listing listing) {
+  public static ObjectNode write(Listing listing) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     ArrayNode entries = json.putArray("entries");
     String lastKey = "";
@@ -45,7 +45,7 @@ final class MemoryJson {
     return json;
   }
 
-  static ObjectNode write(MemoryUsage usage) {
+  public static ObjectNode write(MemoryUsage usage) {
     return JsonNodeFactory.instance
         .objectNode()
         .put("group", usage.group())
@@ -55,7 +55,7 @@ final class MemoryJson {
         .put("maxBytes", usage.maxBytes());
   }
 
-  static ObjectNode write(Change change) {
+  public static ObjectNode write(Change change) {
     ObjectNode json =
         change
             .entry()
@@ -77,17 +77,17 @@ final class MemoryJson {
     return json;
   }
 
-  static ObjectNode write(Memory.Counter counter) {
+  public static ObjectNode write(Memory.Counter counter) {
     return JsonResponses.object().put("version", counter.version()).put("value", counter.value());
   }
 
-  static ObjectNode writeVersions(Map<String, Long> versions) {
+  public static ObjectNode writeVersions(Map<String, Long> versions) {
     ObjectNode json = JsonResponses.object();
     versions.forEach(json.putObject("versions")::put);
     return json;
   }
 
-  static Transaction readTransaction(JsonNode json) {
+  public static Transaction readTransaction(JsonNode json) {
     Json.refuseUnknownFields("a transaction", json, Set.of("compare", "write"));
     if (!json.has("compare") && !json.has("write")) {
       throw Problem.invalid(

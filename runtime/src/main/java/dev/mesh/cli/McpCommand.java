@@ -1,0 +1,145 @@
+package dev.mesh.cli;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.DurationConverter;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.MeshClient;
+import dev.mesh.cli.client.Urls;
+import dev.mesh.mcp.MirroredHeaders;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code mesh mcp}: passes MCP messages between standard input and output and a peer's {@code
+ * /mcp}.
+ */
+@Command(
+    name = "mcp",
+    mixinStandardHelpOptions = true,
+    description = "Serve an AI agent on standard input and output, by the Model Context Protocol.")
+final class McpCommand implements Callable<Integer> {
+  /** The maximum number of requests under way. Further lines stay unread until one is answered. */
+  private static final int MAX_REQUESTS = 64;
+
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(55);
+  private static final int INTERNAL_ERROR = -32603;
+  private static final String ALL_TOOLS = "&tools=all";
+  private static final String LEAVE =
+      """
+      {"jsonrpc": "2.0", "id": 0, "method": "tools/call", "params": {"name": "daa_fault_tolerance",
+       "arguments": {"agentId": "current", "strategy": "failover_recovery"}}}
+      """;
+
+  @Mixin private ClientOptions mesh;
+
+  @Option(
+      names = "--agent",
+      paramLabel = "NAME",
+      description = "Name of the agent. Default: the name of its token, else a random name.")
+  private String agent;
+
+  @Option(
+      names = "--swarm",
+      paramLabel = "NAME",
+      defaultValue = "default",
+      description = "Swarm of the agent (${DEFAULT-VALUE}).")
+  private String swarm;
+
+  @Option(
+      names = "--lease",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      defaultValue = "10m",
+      description =
+          "How long the agent keeps its tasks after its last call: 2s to 10m (${DEFAULT-VALUE}).")
+  private Duration lease;
+
+  @Option(
+      names = "--all",
+      description = "Also offer the tools for swarms, votes, memory and reports.")
+  private boolean all;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    MeshClient client = mesh.client(PATIENCE, ANSWER_TIMEOUT);
+    Console console = mesh.console();
+    String member = member();
+    String query = all ? member + ALL_TOOLS : member;
+    Semaphore places = new Semaphore(MAX_REQUESTS);
+    BufferedReader input =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = input.readLine(); line != null; line = input.readLine()) {
+      String message = line;
+      places.acquire();
+      new Thread(
+              () -> {
+                try {
+                  forward(client, query, message).ifPresent(console::print);
+                } finally {
+                  places.release();
+                }
+              },
+              "mesh-mcp")
+          .start();
+    }
+    places.acquire(MAX_REQUESTS); // all requests are answered
+    if (hasRandomName()) { // nobody will come back under this name
+      forward(client, member + ALL_TOOLS, LEAVE);
+    }
+    return ExitCode.DONE;
+  }
+
+  private boolean hasRandomName() {
+    return agent == null && ClientOptions.token().isEmpty();
+  }
+
+  /** Returns the part of the URL's query that says who the agent is. */
+  private String member() {
+    String query = "swarm=%s&lease=%s".formatted(Urls.encode(swarm), lease);
+    if (hasRandomName()) {
+      return query + "&agent=agent-%08x".formatted(ThreadLocalRandom.current().nextInt());
+    }
+    return agent == null ? query : query + "&agent=" + Urls.encode(agent);
+  }
+
+  /** Returns the peer's answer, or an error if there is none. A notification gets no answer. */
+  private static Optional<String> forward(MeshClient client, String query, String message) {
+    if (message.isBlank()) {
+      return Optional.empty();
+    }
+    JsonNode request = parse(message);
+    try {
+      return Optional.of(client.callMcp(query, MirroredHeaders.of(request), message))
+          .filter(answer -> !answer.isEmpty());
+    } catch (CliException | IllegalArgumentException e) {
+      ObjectNode answer = Console.MAPPER.createObjectNode().put("jsonrpc", "2.0");
+      answer.putObject("error").put("code", INTERNAL_ERROR).put("message", e.getMessage());
+      return Optional.ofNullable(request.get("id")).map(id -> answer.set("id", id).toString());
+    }
+  }
+
+  private static JsonNode parse(String message) {
+    try {
+      return Console.MAPPER.readTree(message);
+    } catch (JsonProcessingException e) {
+      return MissingNode.getInstance(); // the peer answers with a parse error
+    }
+  }
+}

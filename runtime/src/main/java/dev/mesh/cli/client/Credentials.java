@@ -1,0 +1,24 @@
+package dev.mesh.cli.client;
+
+import dev.mesh.security.KeyFile;
+import java.nio.file.Path;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+
+/**
+ * A client's token and TLS context.
+ *
+ * @param tls trusts the mesh's CA, and may hold a peer's certificate; empty to trust the JDK's CAs
+ */
+public record Credentials(Optional<String> token, Optional<SSLContext> tls) {
+  public static final Credentials NONE = new Credentials(Optional.empty(), Optional.empty());
+
+  /** Returns the credentials of a client that has a key file and no token. */
+  public static Credentials of(Path keyFile) {
+    return new Credentials(Optional.empty(), Optional.of(KeyFile.read(keyFile).newContext()));
+  }
+
+  public Credentials withToken(String value) {
+    return new Credentials(Optional.of(value), tls);
+  }
+}

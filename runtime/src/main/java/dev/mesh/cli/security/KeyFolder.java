@@ -1,0 +1,118 @@
+package dev.mesh.cli.security;
+
+import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.protocols.Names;
+import dev.mesh.security.KeyFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The folder with the certificate authority (CA) of a mesh, and the key files that it has issued.
+ */
+public record KeyFolder(Path path) {
+  public static final String DEFAULT = "mesh-keys";
+
+  /** The name of the first certificate. */
+  public static final String FIRST = "peer";
+
+  private static final String CA = "ca";
+  private static final String CA_KEY = "ca-key";
+  private static final List<String> LOCAL_HOSTS = List.of("localhost", "127.0.0.1", "::1");
+
+  /** Returns the file with the CA's certificate, which clients trust. It is not secret. */
+  public Path authority() {
+    return file(CA);
+  }
+
+  Path authorityKey() {
+    return file(CA_KEY);
+  }
+
+  private Path file(String name) {
+    return path.resolve(name + ".pem");
+  }
+
+  /** Makes the CA. Never replaces one, because that would lock out all peers. */
+  public void init() throws GeneralSecurityException, IOException {
+    if (Files.exists(authorityKey()) || Files.exists(authority())) {
+      throw new CliException(
+          ExitCode.FAILED,
+          "'%s' has a CA already; run 'mesh keys issue NAME' for another peer".formatted(path));
+    }
+    KeyFile keys = Authority.create().keys();
+    Files.createDirectories(path);
+    writeSecret(authorityKey(), keys);
+    Files.writeString(authority(), new KeyFile(Optional.empty(), keys.chain()).toPem());
+  }
+
+  /**
+   * Makes the key file of a peer. Its certificate is valid for its name, {@code hosts} and loopback
+   * addresses.
+   */
+  public Path issue(String name, List<String> hosts, Duration lifetime)
+      throws GeneralSecurityException, IOException {
+    if (Files.exists(peerFile(name))) {
+      throw new CliException(
+          ExitCode.FAILED,
+          "'%s' exists; choose another name, or run 'mesh keys renew %s'"
+              .formatted(file(name), name));
+    }
+    List<String> all = new ArrayList<>(hosts);
+    all.add(name);
+    all.addAll(LOCAL_HOSTS);
+    return write(name, all, lifetime);
+  }
+
+  /**
+   * Replaces a peer's key and certificate. The new certificate has the old hosts, and {@code
+   * moreHosts}.
+   */
+  public Path renew(String name, List<String> moreHosts, Duration lifetime)
+      throws GeneralSecurityException, IOException {
+    List<String> all = new ArrayList<>(moreHosts);
+    for (List<?> typeAndHost :
+        KeyFile.read(peerFile(name)).certificate().getSubjectAlternativeNames()) {
+      all.add(typeAndHost.get(1).toString());
+    }
+    return write(name, all, lifetime);
+  }
+
+  private Path peerFile(String name) {
+    if (!Names.isValid(name, 63, ".-")
+        || !Authority.isHost(name)
+        || name.equalsIgnoreCase(CA)
+        || name.equalsIgnoreCase(CA_KEY)) {
+      throw CliException.wrongUsage(
+          "a peer cannot have the name '%s'; use the name of its machine, like node-2"
+              .formatted(name));
+    }
+    return file(name);
+  }
+
+  private Path write(String name, List<String> hosts, Duration lifetime)
+      throws GeneralSecurityException, IOException {
+    if (!Files.exists(authorityKey())) {
+      throw new CliException(
+          ExitCode.FAILED,
+          "'%s' has no CA; name its folder with --dir, or run 'mesh keys init' for a new mesh"
+              .formatted(path));
+    }
+    writeSecret(
+        file(name), new Authority(KeyFile.read(authorityKey())).issue(name, hosts, lifetime));
+    return file(name);
+  }
+
+  /** Writes a file in one step. Like every temporary file, it is readable only by its owner. */
+  private void writeSecret(Path file, KeyFile keys) throws GeneralSecurityException, IOException {
+    Path draft = Files.writeString(Files.createTempFile(path, "new-", ".tmp"), keys.toPem());
+    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+}

@@ -1,0 +1,75 @@
+package dev.mesh.cli.security;
+
+import dev.mesh.cli.client.Console;
+import dev.mesh.security.KeyFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code mesh keys}: makes the certificates with which peers prove who they are. */
+@Command(
+    name = "keys",
+    mixinStandardHelpOptions = true,
+    description = "Make the certificates for 'mesh up --secure'.")
+public final class KeysCommand {
+  @Spec private CommandSpec spec;
+
+  @Command(
+      name = "init",
+      mixinStandardHelpOptions = true,
+      description = "Make a certificate authority (CA), and the key file of the first peer.")
+  void init(@Mixin CertificateOptions options) throws GeneralSecurityException, IOException {
+    List<String> hosts = options.hosts();
+    Duration lifetime = options.lifetime();
+    KeyFolder folder = options.folder();
+    folder.init();
+    Path first = folder.issue(KeyFolder.FIRST, hosts, lifetime);
+    Console console = Console.of(spec);
+    console.print(
+        "%s: the key of the CA. Keep it secret; no peer needs it."
+            .formatted(folder.authorityKey()));
+    console.print(
+        "%s: the certificate of the CA. Give it to clients.".formatted(folder.authority()));
+    console.print(
+        "%s: the keys of the first peer. Start it with: mesh up --secure=%s"
+            .formatted(first, first));
+  }
+
+  @Command(
+      name = "issue",
+      mixinStandardHelpOptions = true,
+      description = "Make the key file of another peer.")
+  void issue(
+      @Parameters(paramLabel = "NAME", description = "Name of the peer's machine.") String name,
+      @Mixin CertificateOptions options)
+      throws GeneralSecurityException, IOException {
+    Path file = options.folder().issue(name, options.hosts(), options.lifetime());
+    Console.of(spec)
+        .print(
+            "Copy %s to its machine, and start the peer there with: mesh up --secure=%s"
+                .formatted(file, file.getFileName()));
+  }
+
+  @Command(
+      name = "renew",
+      mixinStandardHelpOptions = true,
+      description = "Replace the key file of a peer before its certificate expires.")
+  void renew(
+      @Parameters(paramLabel = "NAME", description = "Name of the key file, without .pem.")
+          String name,
+      @Mixin CertificateOptions options)
+      throws GeneralSecurityException, IOException {
+    Path file = options.folder().renew(name, options.hosts(), options.lifetime());
+    Console.of(spec)
+        .print(
+            "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
+                .formatted(file, KeyFile.read(file).expires()));
+  }
+}

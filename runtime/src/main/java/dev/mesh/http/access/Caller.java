@@ -1,0 +1,112 @@
+package dev.mesh.http.access;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.api.Problem;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.task.Tasks;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+
+/**
+ * The sender of a request. The checks throw a {@link Problem} if the caller may not do something.
+ *
+ * @param name the name of the caller's token; empty if the caller may use any name
+ */
+public record Caller(Optional<String> name, Role role) {
+  /** A caller with a peer's certificate, or any caller while security is off. */
+  static final Caller TRUSTED = new Caller(Optional.empty(), Role.ADMIN);
+
+  static final AttributeKey<Caller> ATTRIBUTE = AttributeKey.create("caller", Caller.class);
+
+  /** The beginning of the namespaces that hold tokens and the state of agents. */
+  private static final String INTERNAL = "mesh.";
+
+  /** The namespace with the records of starts and jobs, which all callers may read. */
+  private static final String RECORDS = "mesh";
+
+  private static final int SHOWN_OF_SESSION = 8;
+
+  /** Returns the caller of a request that has passed {@link AccessControl}. */
+  public static Caller of(HttpRequest request) {
+    return request.getAttribute(ATTRIBUTE).orElseThrow();
+  }
+
+  public boolean has(Role needed) {
+    return role.compareTo(needed) >= 0;
+  }
+
+  public void checkRole(Role needed) {
+    if (!has(needed)) {
+      throw Problem.forbidden(
+          "this needs the role %s, and your token has the role %s; ask for one from 'mesh token add NAME --role %s'"
+              .formatted(needed.text(), role.text(), needed.text()));
+    }
+  }
+
+  /** Checks that the caller may use a namespace of the shared memory. */
+  public void checkNamespace(String namespace, boolean isWrite) {
+    if ((namespace.startsWith(INTERNAL) || (isWrite && namespace.equals(RECORDS)))
+        && !has(Role.ADMIN)) {
+      throw Problem.forbidden(
+          "the namespace '%s' belongs to the mesh; use one that does not begin with 'mesh'"
+              .formatted(namespace));
+    }
+  }
+
+  /**
+   * Returns the name under which the caller votes, claims or sends: that of its token, else the
+   * stated one.
+   */
+  public Optional<String> actingAs(Optional<String> stated) {
+    if (name.isPresent() && stated.isPresent() && !name.equals(stated)) {
+      throw Problem.forbidden(
+          "your token has the name '%s', so you cannot act as '%s'; leave the name out"
+              .formatted(name.get(), stated.get()));
+    }
+    return name.or(() -> stated);
+  }
+
+  /**
+   * Checks that a fencing token was awarded to this caller. The fencing token alone proves nothing,
+   * because every reader of the task can see it.
+   */
+  public CompletionStage<Void> checkHolds(Tasks tasks, String id, long token) {
+    if (name.isEmpty()) {
+      return CompletableFuture.completedStage(null);
+    }
+    return tasks
+        .get(id)
+        .thenAccept(
+            task -> {
+              if (task.stale()) {
+                throw new Problem(
+                    503, "read-only", "this peer reaches no majority; ask another peer");
+              }
+              if (task.token() != token || !task.peer().map(PeerId::value).equals(name)) {
+                throw new Problem(
+                    409,
+                    "conflict",
+                    "'%s' does not hold task '%s' with the token %d; drop your work on it"
+                        .formatted(name.get(), id, token));
+              }
+            });
+  }
+
+  /**
+   * Shortens the ids of sessions in an answer, except for admins. A session's id is the only proof
+   * of its ownership.
+   */
+  public <T extends JsonNode> T hideSessions(T answer) {
+    if (!has(Role.ADMIN)) {
+      for (JsonNode parent : answer.findParents("session")) {
+        ((ObjectNode) parent)
+            .put("session", parent.path("session").asText().substring(0, SHOWN_OF_SESSION) + "...");
+      }
+    }
+    return answer;
+  }
+}

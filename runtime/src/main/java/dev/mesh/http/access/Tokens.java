@@ -1,0 +1,234 @@
+package dev.mesh.http.access;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.events.PeerMode;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.memory.Consistency;
+import dev.mesh.memory.Listing;
+import dev.mesh.memory.Memory;
+import dev.mesh.memory.MismatchException;
+import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.swarm.Roster;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The bearer tokens of the mesh. The shared memory holds the SHA-256 hash of each token under its
+ * name. A token has 256 random bits, so its hash needs no salt.
+ *
+ * <p>Each peer checks requests against a copy, which it reads again after a second and uses for at
+ * most five. An unknown token waits for the next read, because the token may be new. Wrong tokens
+ * cause at most ten reads a second, however many arrive. Without a majority, the peer uses the
+ * latest tokens that it can find. Thread-safe.
+ */
+public final class Tokens {
+  private static final String NAMESPACE = "mesh.tokens";
+  private static final String PREFIX = "mesh_";
+  private static final int SECRET_BYTES = 32;
+  private static final int MAX_REVOKED = 1_000;
+  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long READ_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long READ_TIMEOUT_MILLIS = 2_000;
+
+  /** A token without its secret. */
+  record Stored(String name, Role role, String hash, String created) {}
+
+  /** All tokens by their hashes, and the time at which they arrived. */
+  private record Copy(Map<String, Caller> callers, long readNanos) {
+    boolean isOlderThan(long nanos) {
+      return System.nanoTime() - readNanos > nanos;
+    }
+
+    Optional<Caller> find(String hash) {
+      return Optional.ofNullable(callers.get(hash));
+    }
+  }
+
+  private final MeshApi mesh;
+  private volatile Optional<Copy> latest = Optional.empty();
+
+  /** The hashes of the latest revoked tokens. A replica that lags may still have them. */
+  private final Set<String> revoked = new LinkedHashSet<>();
+
+  /** The read that was planned last. */
+  private CompletionStage<Copy> lastRead = CompletableFuture.completedStage(null);
+
+  private boolean hasLastReadBegun = true;
+  private long begunNanos = System.nanoTime() - READ_INTERVAL_NANOS;
+
+  public Tokens(MeshApi mesh) {
+    this.mesh = mesh;
+  }
+
+  /** Makes a token and returns it. */
+  CompletionStage<String> add(String name, Role role) {
+    Roster.checkName("a token", name);
+    if (mesh.peers().stream().anyMatch(peer -> peer.id().equals(name))) {
+      throw Problem.invalid(
+          "'%s' is the id of a peer, whose votes the token could cast; choose another name"
+              .formatted(name));
+    }
+    byte[] secret = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(secret);
+    String token = PREFIX + HexFormat.of().formatHex(secret);
+    ObjectNode stored =
+        JsonResponses.object()
+            .put("role", role.text())
+            .put("hash", hash(token))
+            .put("created", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString());
+    return memory()
+        .compareAndSet(name, Memory.ABSENT, Json.bytes(stored))
+        .thenApply(version -> token)
+        .exceptionally(
+            failure -> {
+              throw Failures.unwrap(failure) instanceof MismatchException
+                  ? new Problem(
+                      409,
+                      "conflict",
+                      "there is a token '%s' already; revoke it first, or choose another name"
+                          .formatted(name))
+                  : Problem.of(failure);
+            });
+  }
+
+  /** Deletes a token, and returns whether it existed. */
+  CompletionStage<Boolean> revoke(String name) {
+    return memory().delete(name);
+  }
+
+  CompletionStage<List<Stored>> list(Consistency consistency) {
+    return memory()
+        .listAll("", consistency)
+        .thenApply(all -> all.stream().flatMap(Tokens::parse).toList());
+  }
+
+  /** Parses a token. Skips an invalid entry, so that the other tokens keep working. */
+  private static Stream<Stored> parse(Listing.Keyed entry) {
+    try {
+      JsonNode json = Json.readTree(entry.entry().value().toArray());
+      return Stream.of(
+          new Stored(
+              entry.key(),
+              Role.parse(json.path("role").asText()),
+              json.path("hash").asText(),
+              json.path("created").asText()));
+    } catch (Problem e) {
+      return Stream.empty();
+    }
+  }
+
+  /** Returns the owner of a token; empty if the token is wrong or revoked. */
+  CompletionStage<Optional<Caller>> find(String token) {
+    String hash = hash(token);
+    latest.filter(copy -> copy.isOlderThan(REFRESH_NANOS)).ifPresent(old -> nextRead());
+    Optional<Caller> known =
+        latest.filter(copy -> !copy.isOlderThan(MAX_AGE_NANOS)).flatMap(copy -> copy.find(hash));
+    return known.isPresent()
+        ? CompletableFuture.completedStage(known)
+        : nextRead().thenApply(copy -> copy.find(hash));
+  }
+
+  /** Returns a read that begins after this call. Reads run one after the other. */
+  private synchronized CompletionStage<Copy> nextRead() {
+    if (hasLastReadBegun) {
+      hasLastReadBegun = false;
+      Executor later =
+          CompletableFuture.delayedExecutor(
+              begunNanos + READ_INTERVAL_NANOS - System.nanoTime(), TimeUnit.NANOSECONDS);
+      lastRead = lastRead.handle((copy, failure) -> null).thenComposeAsync(done -> read(), later);
+    }
+    return lastRead;
+  }
+
+  private synchronized CompletionStage<Copy> read() {
+    hasLastReadBegun = true;
+    begunNanos = System.nanoTime();
+    CompletionStage<Map<String, Caller>> callers =
+        mesh.health().mode() == PeerMode.NORMAL
+            ? read(Consistency.LINEARIZABLE)
+                .thenApply(this::noteRevoked)
+                .exceptionallyCompose(failure -> readWithoutMajority())
+            : readWithoutMajority();
+    return callers.thenApply(this::keep);
+  }
+
+  private CompletionStage<Map<String, Caller>> readWithoutMajority() {
+    return read(Consistency.STALE)
+        .exceptionally(
+            failure ->
+                latest
+                    .map(Copy::callers)
+                    .orElseThrow(
+                        () ->
+                            new Problem(
+                                503,
+                                "starting",
+                                "this peer cannot check tokens yet; try again soon, or ask another peer")));
+  }
+
+  private synchronized Map<String, Caller> noteRevoked(Map<String, Caller> valid) {
+    latest.ifPresent(copy -> revoked.addAll(copy.callers().keySet()));
+    revoked.removeAll(valid.keySet());
+    while (revoked.size() > MAX_REVOKED) {
+      revoked.remove(revoked.iterator().next());
+    }
+    return valid;
+  }
+
+  private synchronized Copy keep(Map<String, Caller> callers) {
+    Map<String, Caller> valid = new HashMap<>(callers);
+    valid.keySet().removeAll(revoked);
+    latest = Optional.of(new Copy(valid, System.nanoTime()));
+    return latest.get();
+  }
+
+  private CompletionStage<Map<String, Caller>> read(Consistency consistency) {
+    return CompletableFuture.completedFuture(consistency)
+        .thenCompose(this::list)
+        .orTimeout(READ_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+        .thenApply(
+            all ->
+                all.stream()
+                    .collect(
+                        Collectors.toMap(
+                            Stored::hash,
+                            it -> new Caller(Optional.of(it.name()), it.role()),
+                            (first, second) -> first)));
+  }
+
+  private Memory memory() {
+    return mesh.memory(NAMESPACE).orElseThrow(() -> Problem.starting(mesh.health()));
+  }
+
+  private static String hash(String token) {
+    try {
+      return HexFormat.of()
+          .formatHex(
+              MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+}

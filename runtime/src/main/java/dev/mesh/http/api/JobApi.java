@@ -1,0 +1,17 @@
+package dev.mesh.http.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The beginning and the end of a job, which is a group of tasks. Only the submitter knows both
+ * moments, because a group can get more tasks at any time. Each method stores a record, runs a
+ * hook, and returns the record.
+ */
+public interface JobApi {
+  /** Records the state of the network. */
+  CompletionStage<ObjectNode> begin(String group);
+
+  /** Records a report on the job, with the {@code counts} of its tasks. */
+  CompletionStage<ObjectNode> end(String group, ObjectNode counts);
+}

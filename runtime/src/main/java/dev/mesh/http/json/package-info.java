@@ -1,0 +1,5 @@
+/**
+ * The JSON forms of tasks, decisions, peers and the like, which HTTP routes and MCP tools share.
+ * {@link dev.mesh.http.json.TaskJson} is an example.
+ */
+package dev.mesh.http.json;

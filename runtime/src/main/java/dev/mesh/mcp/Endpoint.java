@@ -1,0 +1,99 @@
+package dev.mesh.mcp;
+
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.mcp.tools.Agent;
+import dev.mesh.mcp.tools.Tools;
+import io.modelcontextprotocol.modern.JsonRpc;
+import io.modelcontextprotocol.modern.JsonRpc.JSONRPCRequest;
+import io.modelcontextprotocol.modern.JsonRpc.JSONRPCResponse;
+import io.modelcontextprotocol.modern.McpSchema.ErrorCodes;
+import io.modelcontextprotocol.modern.server.transport.McpHeaderDecoder;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import reactor.core.publisher.Mono;
+
+/**
+ * The transport "Streamable HTTP": reads one JSON-RPC message, and passes it to the server for its
+ * revision.
+ */
+final class Endpoint {
+  private final ModernServer modern;
+  private final LegacyServer legacy;
+
+  Endpoint(MeshApi mesh, Tools tools, boolean allTools) {
+    this.modern = new ModernServer(tools, allTools, new TasksExtension(mesh, tools));
+    this.legacy = new LegacyServer(tools, allTools);
+  }
+
+  CompletionStage<HttpResponse> answer(Agent agent, HttpRequest http, String body) {
+    try {
+      return JsonRpc.deserializeMessage(Sdk.JSON, body) instanceof JSONRPCRequest request
+          ? answer(agent, http, request).toFuture()
+          : CompletableFuture.completedStage(
+              HttpResponse.create().withStatus(StatusCodes.ACCEPTED));
+    } catch (IOException e) {
+      return error(null, ErrorCodes.PARSE_ERROR, "the body is not JSON").toFuture();
+    } catch (JsonRpc.InvalidMessageException e) {
+      return error(
+              e.id(),
+              ErrorCodes.INVALID_REQUEST,
+              "send one message like {\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"tools/list\"}")
+          .toFuture();
+    }
+  }
+
+  private Mono<HttpResponse> answer(Agent agent, HttpRequest http, JSONRPCRequest request) {
+    Map<String, String> expected = MirroredHeaders.of(Sdk.tree(request));
+    if (expected.isEmpty()
+        && legacy.protocolVersions().containsAll(headers(http, MirroredHeaders.VERSION))) {
+      return legacy
+          .answer(agent, request)
+          .map(response -> JsonResponses.json(200, Sdk.tree(response)));
+    }
+    for (Map.Entry<String, String> header : expected.entrySet()) {
+      if (!headers(http, header.getKey()).equals(List.of(header.getValue()))) {
+        return error(
+            request.id(),
+            ErrorCodes.HEADER_MISMATCH,
+            "the header %s must be '%s', as in the body"
+                .formatted(header.getKey(), header.getValue()));
+      }
+    }
+    return modern.answer(agent, request).map(Endpoint::write);
+  }
+
+  /** Returns the decoded values of a header. A malformed value is an empty text. */
+  private static List<String> headers(HttpRequest http, String name) {
+    return StreamSupport.stream(http.getHeaders().spliterator(), false)
+        .filter(it -> it.name().equalsIgnoreCase(name))
+        .map(it -> Objects.requireNonNullElse(McpHeaderDecoder.decodeValue(it.value()), ""))
+        .toList();
+  }
+
+  private static Mono<HttpResponse> error(Object id, int code, String message) {
+    return Mono.just(
+        write(JSONRPCResponse.error(id, new JSONRPCResponse.JSONRPCError(code, message))));
+  }
+
+  private static HttpResponse write(JSONRPCResponse response) {
+    return JsonResponses.json(
+        response.error() == null ? 200 : statusOf(response.error().code()), Sdk.tree(response));
+  }
+
+  private static int statusOf(int errorCode) {
+    return switch (errorCode) {
+      case ErrorCodes.METHOD_NOT_FOUND -> 404;
+      case ErrorCodes.INTERNAL_ERROR -> 200;
+      default -> 400;
+    };
+  }
+}

@@ -1,0 +1,88 @@
+package dev.mesh.mcp;
+
+import dev.mesh.mcp.tools.Agent;
+import dev.mesh.mcp.tools.Tools;
+import dev.mesh.protocols.Spelling;
+import io.modelcontextprotocol.modern.JsonRpc;
+import io.modelcontextprotocol.server.McpServer;
+import io.modelcontextprotocol.server.McpStatelessServerHandler;
+import io.modelcontextprotocol.spec.McpSchema;
+import io.modelcontextprotocol.spec.McpSchema.JSONRPCResponse;
+import io.modelcontextprotocol.spec.McpStatelessServerTransport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import reactor.core.publisher.Mono;
+
+/**
+ * The SDK's server for the revisions before 2026-07-28, whose clients begin with {@code
+ * initialize}.
+ */
+final class LegacyServer implements McpStatelessServerTransport {
+  private final List<String> toolNames = new ArrayList<>();
+  private McpStatelessServerHandler handler;
+
+  LegacyServer(Tools tools, boolean allTools) {
+    McpServer.StatelessAsyncSpecification server =
+        McpServer.async(this)
+            .serverInfo(Sdk.NAME, Sdk.VERSION)
+            .instructions(tools.instructions())
+            .capabilities(McpSchema.ServerCapabilities.builder().tools(false).build())
+            .jsonMapper(Sdk.JSON)
+            .jsonSchemaValidator(Sdk.SCHEMAS);
+    for (Map<String, Object> definition : tools.definitions(allTools)) {
+      McpSchema.Tool tool = Sdk.JSON.convertValue(definition, McpSchema.Tool.class);
+      toolNames.add(tool.name());
+      server.toolCall(
+          tool,
+          (context, request) ->
+              Sdk.call(tools, context, request.name(), request.arguments())
+                  .map(result -> Sdk.JSON.convertValue(result, McpSchema.CallToolResult.class)));
+    }
+    server.build(); // calls setMcpHandler
+  }
+
+  Mono<JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
+    String tool = Sdk.tree(request.params()).path("name").asText();
+    if (request.method().equals(McpSchema.METHOD_TOOLS_CALL) && !toolNames.contains(tool)) {
+      return invalid(
+          request,
+          "there is no tool '%s'; %s"
+              .formatted(tool, Spelling.remedy(tool, Set.copyOf(toolNames))));
+    }
+    return Mono.defer(
+            () ->
+                handler.handleRequest(
+                    Sdk.contextOf(agent),
+                    Sdk.JSON.convertValue(request, McpSchema.JSONRPCRequest.class)))
+        .onErrorResume(
+            IllegalArgumentException.class,
+            e ->
+                invalid(
+                    request,
+                    "the params do not have the form that %s needs".formatted(request.method())));
+  }
+
+  private static Mono<JSONRPCResponse> invalid(JsonRpc.JSONRPCRequest request, String message) {
+    return Mono.just(
+        JSONRPCResponse.error(
+            request.id(),
+            new JSONRPCResponse.JSONRPCError(McpSchema.ErrorCodes.INVALID_PARAMS, message)));
+  }
+
+  @Override
+  public List<String> protocolVersions() {
+    return List.of("2024-11-05", "2025-03-26", "2025-06-18", "2025-11-25");
+  }
+
+  @Override
+  public void setMcpHandler(McpStatelessServerHandler handler) {
+    this.handler = handler;
+  }
+
+  @Override
+  public Mono<Void> closeGracefully() {
+    return Mono.empty(); // the HTTP server owns the connections
+  }
+}

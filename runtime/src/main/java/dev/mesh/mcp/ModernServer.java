@@ -1,0 +1,77 @@
+package dev.mesh.mcp;
+
+import dev.mesh.mcp.tools.Agent;
+import dev.mesh.mcp.tools.Tools;
+import io.modelcontextprotocol.modern.JsonRpc;
+import io.modelcontextprotocol.modern.McpSchema;
+import io.modelcontextprotocol.modern.server.McpAsyncResponse;
+import io.modelcontextprotocol.modern.server.McpRequestContext;
+import io.modelcontextprotocol.modern.server.McpServer;
+import io.modelcontextprotocol.modern.server.McpTransportResponse;
+import io.modelcontextprotocol.modern.server.feature.McpAsyncTool;
+import io.modelcontextprotocol.modern.server.feature.McpAsyncToolRepository;
+import io.modelcontextprotocol.modern.server.feature.ToolsFeature;
+import io.modelcontextprotocol.modern.server.feature.ToolsPage;
+import java.util.List;
+import reactor.core.publisher.Mono;
+
+/** The SDK's server for revision 2026-07-28, in which each request stands alone. */
+final class ModernServer implements McpAsyncToolRepository {
+  /** How long clients may keep the list of tools. The list changes only with a new version. */
+  private static final long LIST_TTL_MILLIS = 300_000;
+
+  private final Tools tools;
+  private final List<McpSchema.Tool> definitions;
+  private final McpServer server;
+
+  ModernServer(Tools tools, boolean allTools, TasksExtension tasks) {
+    this.tools = tools;
+    this.definitions =
+        tools.definitions(allTools).stream()
+            .map(it -> Sdk.JSON.convertValue(it, McpSchema.Tool.class))
+            .toList();
+    this.server =
+        McpServer.builder()
+            .serverInfo(McpSchema.Implementation.builder(Sdk.NAME, Sdk.VERSION).build())
+            .instructions(tools.instructions())
+            .jsonMapper(Sdk.JSON)
+            .feature(
+                ToolsFeature.ofAsync(
+                    this, Sdk.JSON, Sdk.SCHEMAS, LIST_TTL_MILLIS, McpSchema.CacheScope.PRIVATE))
+            .feature(tasks)
+            .build();
+  }
+
+  /** Answers a request. No feature of this server streams, so there is one response. */
+  Mono<JsonRpc.JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
+    return server
+        .handle(Sdk.contextOf(agent), request)
+        .map(
+            it ->
+                it instanceof McpTransportResponse.Error error
+                    ? error.response()
+                    : ((McpTransportResponse.Result) it).response());
+  }
+
+  @Override
+  public Mono<ToolsPage> list(McpRequestContext context, String cursor) {
+    return Mono.just(ToolsPage.of(definitions));
+  }
+
+  @Override
+  public Mono<McpAsyncTool> find(McpRequestContext context, String name) {
+    return Mono.justOrEmpty(definitions.stream().filter(it -> it.name().equals(name)).findAny())
+        .map(tool -> McpAsyncTool.of(tool, this::call));
+  }
+
+  private Mono<McpAsyncResponse<McpSchema.CallToolOutcome>> call(
+      McpRequestContext context, McpSchema.CallToolRequest request) {
+    return Sdk.call(tools, context.transportContext(), request.name(), request.arguments())
+        .map(result -> result.put("resultType", McpSchema.ResultType.COMPLETE))
+        .map(
+            result ->
+                TasksExtension.handleFor(context, request, result)
+                    .orElseGet(() -> Sdk.JSON.convertValue(result, McpSchema.CallToolResult.class)))
+        .map(McpAsyncResponse::result);
+  }
+}

@@ -1,0 +1,159 @@
+package dev.mesh.mcp;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.TaskJson;
+import dev.mesh.mcp.tools.Agent;
+import dev.mesh.mcp.tools.Tools;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.Tasks;
+import io.modelcontextprotocol.modern.McpException;
+import io.modelcontextprotocol.modern.McpSchema;
+import io.modelcontextprotocol.modern.server.McpAsyncResponse;
+import io.modelcontextprotocol.modern.server.McpFeature;
+import io.modelcontextprotocol.modern.server.McpRequestContext;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import reactor.core.publisher.Mono;
+
+/**
+ * The Tasks extension of MCP. If the wait of {@code task_submit} times out, a client with this
+ * extension gets a handle that it can poll. The handle is the id of the mesh's task, so it works at
+ * every peer and after restarts.
+ */
+final class TasksExtension implements McpFeature {
+  private static final String ID = "io.modelcontextprotocol/tasks";
+  private static final String GET = "tasks/get";
+  private static final String CANCEL = "tasks/cancel";
+
+  /** Answers a task's questions. The mesh's tasks ask none, so this method changes nothing. */
+  private static final String UPDATE = "tasks/update";
+
+  private static final int POLL_MILLIS = 1_000;
+
+  /** A result for which the SDK has no type. */
+  private record JsonResult(@JsonValue ObjectNode json) implements McpSchema.CallToolOutcome {
+    @Override
+    public String resultType() {
+      return json.path("resultType").asText();
+    }
+
+    @Override
+    public Map<String, Object> meta() {
+      return Map.of();
+    }
+  }
+
+  private final MeshApi mesh;
+
+  private final Tools tools;
+
+  TasksExtension(MeshApi mesh, Tools tools) {
+    this.tools = tools;
+    this.mesh = mesh;
+  }
+
+  /** Returns the handle that replaces the result of a tool, if the client should go on waiting. */
+  static Optional<McpSchema.CallToolOutcome> handleFor(
+      McpRequestContext context, McpSchema.CallToolRequest request, ObjectNode result) {
+    boolean hasWaited =
+        request.name().equals("task_submit") && Sdk.tree(request.arguments()).has("wait");
+    return hasWaited
+            && isDeclared(context)
+            && result.path("structuredContent") instanceof ObjectNode task
+            && !statusOf(task).terminal()
+        ? Optional.of(new JsonResult(describe(task).put("resultType", "task")))
+        : Optional.empty();
+  }
+
+  private static boolean isDeclared(McpRequestContext context) {
+    return Sdk.tree(context.clientCapabilities().extensions()).has(ID);
+  }
+
+  @Override
+  public Set<String> methods() {
+    return Set.of(GET, CANCEL, UPDATE);
+  }
+
+  @Override
+  public void capabilities(McpSchema.ServerCapabilities.Builder capabilities) {
+    capabilities.extension(ID, Map.of());
+  }
+
+  @Override
+  public Mono<McpAsyncResponse<McpSchema.Result>> handle(McpRequestContext context, Object params) {
+    if (!isDeclared(context)) {
+      throw McpException.missingClientCapability(
+          McpSchema.ClientCapabilities.builder().extensions(Map.of(ID, Map.of())).build());
+    }
+    return Mono.fromFuture(
+            () -> answer(context, Sdk.tree(params).path("taskId").asText()).toCompletableFuture())
+        .onErrorMap(failure -> translate(Problem.of(failure)))
+        .map(
+            json ->
+                McpAsyncResponse.result(
+                    new JsonResult(json.put("resultType", McpSchema.ResultType.COMPLETE))));
+  }
+
+  private CompletionStage<ObjectNode> answer(McpRequestContext context, String id) {
+    Tasks tasks = mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    Agent agent = Sdk.agentOf(context.transportContext());
+    tools.renewLease(agent);
+    if (context.method().equals(CANCEL)) {
+      agent.caller().checkRole(Role.WORK);
+      return tasks.cancel(id).thenApply(task -> JsonResponses.object());
+    }
+    return tasks
+        .get(id)
+        .thenApply(
+            task ->
+                context.method().equals(GET)
+                    ? describe(TaskJson.write(task))
+                    : JsonResponses.object());
+  }
+
+  private static McpException translate(Problem problem) {
+    return new McpException(
+        problem.status() < 500
+            ? McpSchema.ErrorCodes.INVALID_PARAMS
+            : McpSchema.ErrorCodes.INTERNAL_ERROR,
+        problem.getMessage());
+  }
+
+  private static TaskStatus statusOf(ObjectNode task) {
+    return TaskStatus.parse(task.path("status").asText());
+  }
+
+  /**
+   * Describes a task in the extension's terms. There, "failed" is only for errors of the protocol.
+   */
+  private static ObjectNode describe(ObjectNode task) {
+    JsonNode history = task.path("history");
+    String now = Instant.now().toString();
+    ObjectNode json =
+        JsonResponses.object()
+            .put("taskId", task.path("id").asText())
+            .put(
+                "statusMessage",
+                task.path("why").asText(task.path("progress").asText(task.path("status").asText())))
+            .put("createdAt", history.path(0).path("time").asText(now))
+            .put("lastUpdatedAt", history.path(history.size() - 1).path("time").asText(now))
+            .put("pollIntervalMs", POLL_MILLIS)
+            .putNull("ttlMs");
+    return switch (statusOf(task)) {
+      case QUEUED, AWARDED, RUNNING -> json.put("status", "working");
+      case CANCELLED -> json.put("status", "cancelled");
+      case COMPLETED, FAILED, EXPIRED ->
+          json.put("status", "completed")
+              .set("result", Tools.result(task).put("resultType", McpSchema.ResultType.COMPLETE));
+    };
+  }
+}

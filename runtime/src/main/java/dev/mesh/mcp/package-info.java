@@ -1,0 +1,6 @@
+/**
+ * The Model Context Protocol (MCP) at {@code /mcp}: the official SDK on Pekko HTTP. Begin with
+ * {@link dev.mesh.mcp.McpRoute}. The server keeps no state of the protocol, so a client can go to
+ * another peer at any time. The tools are in {@code mcp.tools}.
+ */
+package dev.mesh.mcp;

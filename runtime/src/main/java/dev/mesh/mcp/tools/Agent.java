@@ -1,0 +1,48 @@
+package dev.mesh.mcp.tools;
+
+import dev.mesh.http.access.Caller;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.lock.Locks;
+import dev.mesh.protocols.swarm.Roster;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The sender of an MCP request, from its token and the query of its URL.
+ *
+ * @param swarm the swarm that the agent belongs to
+ * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
+ */
+public record Agent(
+    Caller caller, Optional<String> name, String swarm, Duration lease, boolean seesAllTools) {
+  /**
+   * Reads the query of a request.
+   *
+   * @throws Problem if the query is wrong, or names another agent than the token
+   */
+  public static Agent of(Caller caller, Map<String, String> query) {
+    Json.refuseUnknownParameters(query, Set.of("agent", "swarm", "lease", "tools"));
+    if (!query.getOrDefault("tools", "all").equals("all")) {
+      throw Problem.invalid(
+          "tools=%s is unknown; write tools=all, or leave it out".formatted(query.get("tools")));
+    }
+    Duration lease =
+        query.containsKey("lease")
+            ? Json.duration("lease", query.get("lease"))
+            : Locks.LONGEST_TIMEOUT;
+    if (lease.compareTo(Locks.SHORTEST_TIMEOUT) < 0 || lease.compareTo(Locks.LONGEST_TIMEOUT) > 0) {
+      throw Problem.invalid("lease=%s is not in 2s to 10m".formatted(query.get("lease")));
+    }
+    return new Agent(
+        caller,
+        caller
+            .actingAs(Optional.ofNullable(query.get("agent")))
+            .map(name -> Roster.checkName("an agent", name)),
+        Roster.checkName("a swarm", query.getOrDefault("swarm", "default")),
+        lease,
+        query.containsKey("tools"));
+  }
+}

@@ -1,0 +1,112 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.memory.Consistency;
+import dev.mesh.memory.KeyValue;
+import dev.mesh.memory.Listing;
+import dev.mesh.memory.Memory;
+import dev.mesh.memory.WriteOptions;
+import dev.mesh.protocols.Bytes;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/** The tool {@code memory_usage}, for the shared memory. */
+final class MemoryTool {
+  private static final int LIST_PAGE = 100;
+
+  private MemoryTool() {}
+
+  static CompletionStage<ObjectNode> call(ToolCall call) {
+    String namespace = call.text("namespace").orElse("default");
+    String action = call.required("action", "retrieve");
+    call.agent
+        .caller()
+        .checkNamespace(namespace, action.equals("store") || action.equals("delete"));
+    Memory memory = call.started(call.mesh.memory(namespace));
+    return switch (action) {
+      case "store" -> store(call, memory);
+      case "retrieve" ->
+          memory
+              .get(key(call))
+              .thenApply(
+                  found ->
+                      found
+                          .map(it -> write(key(call), it))
+                          .orElseGet(() -> named(call))
+                          .put("found", found.isPresent()));
+      case "delete" -> delete(call, memory);
+      case "list" -> page(call, memory, call.text("key").orElse(""), LIST_PAGE, entry -> true);
+      default -> search(call, memory);
+    };
+  }
+
+  private static String key(ToolCall call) {
+    return call.required("key", "plan");
+  }
+
+  private static ObjectNode named(ToolCall call) {
+    return JsonResponses.object().put("key", key(call));
+  }
+
+  private static CompletionStage<ObjectNode> store(ToolCall call, Memory memory) {
+    call.agent.caller().checkRole(Role.WORK);
+    Bytes value =
+        call.content("value").orElseThrow(() -> Problem.missing("value", "\"any text or JSON\""));
+    WriteOptions options =
+        call.duration("ttl", TimeUnit.SECONDS)
+            .map(WriteOptions.ALWAYS::expiringIn)
+            .orElse(WriteOptions.ALWAYS);
+    return memory
+        .write(key(call), value.toArray(), options)
+        .thenApply(version -> named(call).put("version", version));
+  }
+
+  private static CompletionStage<ObjectNode> delete(ToolCall call, Memory memory) {
+    call.agent.caller().checkRole(Role.WORK);
+    return memory.delete(key(call)).thenApply(existed -> named(call).put("found", existed));
+  }
+
+  private static CompletionStage<ObjectNode> search(ToolCall call, Memory memory) {
+    String text = call.content("value").map(Bytes::asUtf8).orElseGet(() -> key(call));
+    return page(
+        call,
+        memory,
+        "",
+        Memory.MAX_LIST,
+        it -> it.key().contains(text) || it.entry().value().asUtf8().contains(text));
+  }
+
+  /** Reads one page of entries, and returns those that match. */
+  private static CompletionStage<ObjectNode> page(
+      ToolCall call, Memory memory, String prefix, int limit, Predicate<Listing.Keyed> matches) {
+    return memory
+        .list(
+            new Listing.Query(
+                prefix, call.text("after").orElse(""), limit, Consistency.LINEARIZABLE))
+        .thenApply(
+            page -> {
+              ObjectNode json = JsonResponses.object();
+              json.putArray("entries")
+                  .addAll(
+                      page.entries().stream()
+                          .filter(matches)
+                          .map(it -> write(it.key(), it.entry()))
+                          .toList());
+              return page.more()
+                  ? json.put("after", page.entries().get(page.entries().size() - 1).key())
+                  : json;
+            });
+  }
+
+  private static ObjectNode write(String key, KeyValue entry) {
+    ObjectNode json = JsonResponses.object().put("key", key).put("version", entry.version());
+    Json.putBytes(json, "value", entry.value());
+    entry.expires().ifPresent(time -> json.put("expires", time.toString()));
+    return json;
+  }
+}

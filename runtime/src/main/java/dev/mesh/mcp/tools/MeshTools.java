@@ -1,0 +1,76 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.JsonFields;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.EventJson;
+import dev.mesh.metrics.Metric;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The tools that watch and tune the peers. */
+final class MeshTools {
+  private MeshTools() {}
+
+  static CompletionStage<ObjectNode> monitor(ToolCall call) {
+    Duration interval =
+        call.limited(call.duration("interval", TimeUnit.MILLISECONDS).orElse(Duration.ZERO));
+    Set<Metric> wanted = wanted(call.texts("metrics"));
+    long since = call.mesh.events().latestId();
+    return CompletableFuture.supplyAsync(
+        () -> {
+          Map<Metric, Double> values = new TreeMap<>(call.mesh.metrics());
+          values.keySet().retainAll(wanted);
+          ObjectNode json =
+              JsonResponses.object()
+                  .put("peer", call.mesh.health().peer())
+                  .put("interval", interval.toString());
+          json.putArray("events")
+              .addAll(
+                  call.mesh.events().after(since).events().stream().map(EventJson::write).toList());
+          return json.set("metrics", Metric.json(values));
+        },
+        CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS));
+  }
+
+  /** Returns the metrics that have one of the words in their names; all if there are no words. */
+  private static Set<Metric> wanted(List<String> words) {
+    Set<Metric> wanted = EnumSet.noneOf(Metric.class);
+    for (String word : words.stream().flatMap(it -> Stream.of(it.split(","))).toList()) {
+      List<Metric> found = Stream.of(Metric.values()).filter(it -> it.isNamed(word)).toList();
+      if (found.isEmpty()) {
+        throw Problem.invalid(
+            "there is no metric '%s'; use a part of one of these names: %s"
+                .formatted(word, Stream.of(Metric.values()).map(Metric::path).toList()));
+      }
+      wanted.addAll(found);
+    }
+    return words.isEmpty() ? EnumSet.allOf(Metric.class) : wanted;
+  }
+
+  static CompletionStage<ObjectNode> optimize(ToolCall call) {
+    return call.started(call.mesh.optimize())
+        .thenApply(
+            changes -> {
+              ObjectNode json = JsonResponses.object();
+              changes.forEach(json.putArray("changes")::add);
+              return json;
+            });
+  }
+
+  static CompletionStage<ObjectNode> report(ToolCall call) {
+    Duration timeframe =
+        JsonFields.duration(call.arguments, "timeframe").orElse(Duration.ofDays(1));
+    boolean isDetailed = !call.text("format").orElse("summary").equals("summary");
+    return call.mesh.report(timeframe).thenApply(report -> report.json(isDetailed));
+  }
+}

@@ -1,0 +1,96 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.memory.Consistency;
+import dev.mesh.memory.Listing;
+import dev.mesh.memory.Memory;
+import dev.mesh.memory.TypedMemory;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.swarm.OutcomeCounts;
+import java.util.Locale;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** The tool {@code neural_patterns}. Despite its name it only counts, see {@link OutcomeCounts}. */
+final class OutcomeTool {
+  private static final String NAMESPACE = "mesh.outcomes";
+  private static final int MAX_LISTED = 100;
+
+  private OutcomeTool() {}
+
+  static CompletionStage<ObjectNode> call(ToolCall call) {
+    TypedMemory<OutcomeCounts> memory =
+        new TypedMemory<>(call.started(call.mesh.memory(NAMESPACE)), OutcomeCounts.class);
+    String action = call.required("action", "analyze");
+    if (action.equals("analyze") && call.text("operation").isEmpty()) {
+      return list(memory.bytes());
+    }
+    String operation = call.required("operation", "deploy");
+    return memory
+        .update(
+            operation,
+            OutcomeCounts.NONE,
+            action.equals("learn") ? learn(call) : UnaryOperator.identity())
+        .thenApply(counts -> write(operation, counts));
+  }
+
+  private static UnaryOperator<OutcomeCounts> learn(ToolCall call) {
+    call.agent.caller().checkRole(Role.WORK);
+    String outcome = call.required("outcome", "success");
+    return counts -> counts.add(outcome, call.content("metadata").map(Bytes::asUtf8).orElse(""));
+  }
+
+  private static CompletionStage<ObjectNode> list(Memory memory) {
+    return memory
+        .list(new Listing.Query("", "", MAX_LISTED, Consistency.LINEARIZABLE))
+        .thenApply(
+            page -> {
+              ObjectNode json = JsonResponses.object().put("more", page.more());
+              ArrayNode operations = json.putArray("operations");
+              page.entries()
+                  .forEach(
+                      it ->
+                          operations.add(
+                              write(
+                                  it.key(),
+                                  JsonValues.read(it.entry().value(), OutcomeCounts.class))));
+              return json;
+            });
+  }
+
+  private static ObjectNode write(String operation, OutcomeCounts counts) {
+    ObjectNode json =
+        JsonResponses.object().put("operation", operation).put("reports", counts.total());
+    ObjectNode outcomes = json.putObject("outcomes");
+    counts
+        .counts()
+        .forEach(
+            (outcome, count) ->
+                outcomes
+                    .putObject(outcome)
+                    .put("count", count)
+                    .put("rate", (double) count / counts.total()));
+    counts
+        .predict()
+        .ifPresent(
+            it ->
+                json.putObject("prediction")
+                    .put("outcome", it.outcome())
+                    .put("rate", it.rate())
+                    .put(
+                        "basis",
+                        String.format(
+                            Locale.ROOT,
+                            "the most frequent outcome in %d reports; with 95%% confidence, its rate is %.2f to %.2f",
+                            counts.total(),
+                            it.low(),
+                            it.high())));
+    return counts.latestMetadata().isEmpty()
+        ? json
+        : json.put("latestMetadata", counts.latestMetadata());
+  }
+}

@@ -1,0 +1,151 @@
+package dev.mesh.mcp.tools;
+
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.lock.LockException;
+import dev.mesh.lock.Locks;
+import dev.mesh.memory.Change;
+import dev.mesh.memory.Consistency;
+import dev.mesh.memory.Memory;
+import dev.mesh.memory.TypedMemory;
+import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.swarm.Mailbox;
+import dev.mesh.protocols.swarm.Reservations;
+import dev.mesh.protocols.swarm.Roster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.stream.javadsl.Sink;
+
+/**
+ * The state of one swarm, in a namespace of the shared memory. Each change is a compare-and-set, so
+ * any peer can serve any agent. The rules are in {@code dev.mesh.protocols.swarm}. Thread-safe.
+ */
+final class Swarm {
+  private static final String NAMESPACE = "mesh.swarm.";
+  private static final String ROSTER = "agents";
+  private static final String RESERVATIONS = "reservations";
+  private static final String MAILBOX = "mailbox/";
+
+  private final String id;
+  private final Memory memory;
+  private final Locks sessions;
+  private final TypedMemory<Roster> roster;
+
+  Swarm(String id, MeshApi mesh) {
+    this.id = Roster.checkName("a swarm", id);
+    this.memory = mesh.memory(NAMESPACE + id).orElseThrow(() -> Problem.starting(mesh.health()));
+    this.sessions = mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
+    this.roster = new TypedMemory<>(memory, Roster.class);
+  }
+
+  String id() {
+    return id;
+  }
+
+  /** Returns the agents whose sessions are alive. */
+  CompletionStage<Roster> agents() {
+    return storedRoster().thenCompose(stored -> endedIn(stored).thenApply(stored::without));
+  }
+
+  private CompletionStage<Roster> storedRoster() {
+    return roster.update(ROSTER, Roster.EMPTY, UnaryOperator.identity());
+  }
+
+  private CompletionStage<Set<String>> endedIn(Roster stored) {
+    return sessions.endedAmong(stored.sessions().values());
+  }
+
+  /** Removes the agents whose sessions have ended, and then changes the roster. */
+  CompletionStage<Roster> updateRoster(UnaryOperator<Roster> change) {
+    return storedRoster()
+        .thenCompose(this::endedIn)
+        .thenCompose(
+            ended -> roster.update(ROSTER, Roster.EMPTY, it -> change.apply(it.without(ended))));
+  }
+
+  /** Renews an agent's session and returns its id. An agent without a session joins the swarm. */
+  CompletionStage<String> renew(String agent, Duration lease) {
+    return storedRoster()
+        .thenCompose(
+            stored ->
+                stored
+                    .sessionOf(agent)
+                    .map(session -> renew(session, agent, lease))
+                    .orElseGet(() -> join(agent, lease)));
+  }
+
+  private CompletionStage<String> renew(String session, String agent, Duration lease) {
+    return sessions
+        .renew(session)
+        .thenApply(renewed -> session)
+        .exceptionallyCompose(
+            failure ->
+                Failures.unwrap(failure) instanceof LockException it
+                        && it.code() == LockException.Code.NO_SESSION
+                    ? join(agent, lease)
+                    : CompletableFuture.failedStage(failure));
+  }
+
+  private CompletionStage<String> join(String agent, Duration lease) {
+    return sessions
+        .open("agent %s of swarm %s".formatted(agent, id), lease)
+        .thenCompose(
+            opened ->
+                updateRoster(it -> it.admit(agent, opened))
+                    .thenApply(joined -> joined.sessionOf(agent).orElseThrow())
+                    .whenComplete(
+                        (session, failure) -> {
+                          boolean isUnused =
+                              failure == null
+                                  ? !session.equals(opened)
+                                  : Problem.of(failure).outcomeKnown();
+                          if (isUnused) {
+                            sessions.close(opened);
+                          }
+                        }));
+  }
+
+  /** Ends an agent's session, so that its tasks are awarded again, and releases its paths. */
+  CompletionStage<?> expel(String agent, String session) {
+    return sessions
+        .close(session)
+        .thenCompose(closed -> updateReservations(it -> it.release(agent, List.of())));
+  }
+
+  /** Ends the sessions of all agents, and deletes all state. Returns the former agents. */
+  CompletionStage<Roster> end() {
+    return agents()
+        .thenCompose(
+            agents ->
+                Stages.each(agents.sessions().values(), sessions::close)
+                    .thenCompose(closed -> memory.listAll("", Consistency.LINEARIZABLE))
+                    .thenCompose(
+                        entries -> Stages.each(entries, entry -> memory.delete(entry.key())))
+                    .thenApply(deleted -> agents));
+  }
+
+  /** Drops the expired reservations, and then changes the rest. */
+  CompletionStage<Reservations> updateReservations(UnaryOperator<Reservations> change) {
+    return new TypedMemory<>(memory, Reservations.class)
+        .update(
+            RESERVATIONS, Reservations.NONE, it -> change.apply(it.at(System.currentTimeMillis())));
+  }
+
+  CompletionStage<Mailbox> updateMailbox(String agent, UnaryOperator<Mailbox> change) {
+    return new TypedMemory<>(memory, Mailbox.class).update(MAILBOX + agent, Mailbox.EMPTY, change);
+  }
+
+  /** Completes when an agent has a message, or after {@code wait}. An empty mailbox has no key. */
+  CompletionStage<?> awaitMessage(String agent, Duration wait, ClassicActorSystemProvider system) {
+    return memory
+        .watch(MAILBOX + agent)
+        .filter(change -> change.kind() == Change.Kind.PUT && change.key().equals(MAILBOX + agent))
+        .takeWithin(wait)
+        .runWith(Sink.headOption(), system);
+  }
+}

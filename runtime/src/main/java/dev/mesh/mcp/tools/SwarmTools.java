@@ -1,0 +1,90 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.JsonFields;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.DiagnosisJson;
+import dev.mesh.http.json.PeerJson;
+import dev.mesh.protocols.swarm.Reservations;
+import dev.mesh.protocols.swarm.Roster;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** The tools that open, show and end a swarm. */
+final class SwarmTools {
+  private static final int DEFAULT_MAX_AGENTS = 8;
+  private static final String TOPOLOGY = "mesh";
+
+  private SwarmTools() {}
+
+  static CompletionStage<ObjectNode> init(ToolCall call) {
+    Optional<Integer> maxAgents = JsonFields.integer(call.arguments, "maxAgents");
+    return call.swarm()
+        .updateRoster(it -> new Roster(maxAgents.orElse(defaultLimit(it)), it.sessions()))
+        .thenCompose(opened -> status(call))
+        .thenApply(
+            json -> {
+              call.text("topology")
+                  .filter(it -> !it.equals(TOPOLOGY))
+                  .ifPresent(
+                      it ->
+                          json.withArrayProperty("notes")
+                              .add(
+                                  "the topology '%s' is not supported: all peers and agents are equal"
+                                      .formatted(it)));
+              call.text("strategy")
+                  .ifPresent(
+                      it ->
+                          json.withArrayProperty("notes")
+                              .add(
+                                  "the strategy '%s' has no effect: peers bid for tasks, and agents claim them"
+                                      .formatted(it)));
+              return json;
+            });
+  }
+
+  /** Keeps a limit that was set before, and makes room for the agents that have joined already. */
+  private static int defaultLimit(Roster roster) {
+    return roster.maxAgents() < Roster.MAX_AGENTS
+        ? roster.maxAgents()
+        : Math.max(DEFAULT_MAX_AGENTS, roster.sessions().size());
+  }
+
+  static CompletionStage<ObjectNode> status(ToolCall call) {
+    Swarm swarm = call.swarm();
+    ObjectNode json = JsonResponses.object().put("swarmId", swarm.id()).put("topology", TOPOLOGY);
+    json.putArray("peers").addAll(call.mesh.peers().stream().map(PeerJson::write).toList());
+    CompletionStage<ObjectNode> members =
+        swarm
+            .agents()
+            .thenCombine(swarm.updateReservations(UnaryOperator.identity()), SwarmTools::write)
+            .exceptionally(
+                failure ->
+                    JsonResponses.object()
+                        .put("agentsUnknownBecause", Problem.of(failure).getMessage()));
+    return call.started(call.mesh.diagnose())
+        .thenCombine(
+            members,
+            (diagnosis, known) ->
+                json.<ObjectNode>setAll(known).set("health", DiagnosisJson.write(diagnosis)));
+  }
+
+  private static ObjectNode write(Roster roster, Reservations reservations) {
+    return agents(roster)
+        .put("maxAgents", roster.maxAgents())
+        .set("reservations", PathTool.write(reservations.all()));
+  }
+
+  private static ObjectNode agents(Roster roster) {
+    ObjectNode json = JsonResponses.object();
+    roster.sessions().keySet().forEach(json.putArray("agents")::add);
+    return json;
+  }
+
+  static CompletionStage<ObjectNode> end(ToolCall call) {
+    Swarm swarm = call.swarm();
+    return swarm.end().thenApply(former -> agents(former).put("swarmId", swarm.id()));
+  }
+}

@@ -1,0 +1,152 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonFields;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.task.Tasks;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/**
+ * One call of a tool: its agent, its arguments, and the mesh. A wrong argument throws a {@link
+ * Problem}.
+ */
+final class ToolCall {
+  static final String ALL = "all";
+  static final String CURRENT = "current";
+
+  /** MCP clients usually give up after 60 seconds. This leaves time to answer within 50. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(45);
+
+  private static final long RENEWAL_MILLIS = 3_000;
+
+  final MeshApi mesh;
+  final Agent agent;
+  final ObjectNode arguments;
+  final ClassicActorSystemProvider system;
+  private Optional<CompletionStage<String>> session = Optional.empty();
+
+  ToolCall(MeshApi mesh, Agent agent, ObjectNode arguments, ClassicActorSystemProvider system) {
+    this.mesh = mesh;
+    this.agent = agent;
+    this.arguments = arguments;
+    this.system = system;
+  }
+
+  /** Returns whether the agent can hold tasks. */
+  boolean hasLease() {
+    return agent.name().isPresent() && agent.caller().has(Role.WORK);
+  }
+
+  /** Renews the agent's lease. If that fails, the tools that need no lease still work. */
+  CompletionStage<?> renewLease() {
+    return hasLease()
+        ? session()
+            .toCompletableFuture()
+            .handle((id, failure) -> null)
+            .completeOnTimeout(null, RENEWAL_MILLIS, TimeUnit.MILLISECONDS)
+        : CompletableFuture.completedStage(null);
+  }
+
+  /** Returns the agent's renewed session. Fails if the agent has no name, or the swarm is full. */
+  synchronized CompletionStage<String> session() {
+    if (session.isEmpty()) {
+      session = Optional.of(new Swarm(agent.swarm(), mesh).renew(name(), agent.lease()));
+    }
+    return session.get();
+  }
+
+  String name() {
+    return agent
+        .name()
+        .orElseThrow(
+            () ->
+                Problem.invalid(
+                    "this call needs your name as an agent; add ?agent=NAME to the server's URL, or start 'mesh mcp --agent NAME'"));
+  }
+
+  /** Returns the name that an argument states for the caller; by default, the agent's own name. */
+  String statedName(String argument) {
+    return agent.caller().actingAs(text(argument).map(this::resolve)).orElseGet(this::name);
+  }
+
+  /** Reads an argument that is "all", one name, or a list of names. */
+  CompletionStage<List<String>> agents(String argument) {
+    List<String> names = texts(argument);
+    return names.isEmpty() || names.equals(List.of(ALL))
+        ? swarm().agents().thenApply(roster -> List.copyOf(roster.sessions().keySet()))
+        : CompletableFuture.completedStage(names.stream().map(this::resolve).distinct().toList());
+  }
+
+  String resolve(String name) {
+    return name.equals(CURRENT) ? name() : Roster.checkName("an agent", name);
+  }
+
+  /**
+   * Returns the swarm that the call is about. The agent's lease is always in the agent's own swarm.
+   */
+  Swarm swarm() {
+    return new Swarm(text("swarmId").filter(id -> !id.equals(CURRENT)).orElse(agent.swarm()), mesh);
+  }
+
+  Tasks tasks() {
+    return started(mesh.tasks());
+  }
+
+  /** Returns a service of the peer, unless the peer is still starting. */
+  <T> T started(Optional<T> service) {
+    return service.orElseThrow(() -> Problem.starting(mesh.health()));
+  }
+
+  Optional<String> text(String argument) {
+    return JsonFields.text(arguments, argument);
+  }
+
+  String required(String argument, String example) {
+    return text(argument).orElseThrow(() -> Problem.missing(argument, '"' + example + '"'));
+  }
+
+  /** Reads a list of strings. A single string counts as a list. */
+  List<String> texts(String argument) {
+    return arguments.path(argument).isTextual()
+        ? text(argument).stream().toList()
+        : JsonFields.texts(arguments, argument);
+  }
+
+  /** Reads a string, or the JSON text of any other value. */
+  Optional<Bytes> content(String argument) {
+    return JsonFields.bytes(arguments, argument);
+  }
+
+  /** Reads a duration like "30s", or a whole number of {@code unit}s. */
+  Optional<Duration> duration(String argument, TimeUnit unit) {
+    String text = arguments.path(argument).asText("");
+    if (text.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        text.matches("\\d{1,9}")
+            ? Duration.of(Long.parseLong(text), unit.toChronoUnit())
+            : Json.duration(argument, text));
+  }
+
+  Duration waitTime() {
+    return limited(duration("wait", TimeUnit.SECONDS).orElse(Duration.ZERO));
+  }
+
+  /** Shortens a wait, so that the wait ends before the client's time-out and the agent's lease. */
+  Duration limited(Duration wait) {
+    return Collections.min(List.of(wait, MAX_WAIT, agent.lease().dividedBy(2)));
+  }
+}

@@ -1,0 +1,173 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.protocols.Spelling;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The table of all tools. To add a tool, describe it in {@code mcp-tools.conf}, write its method,
+ * and list the method here with the role that it needs. Thread-safe.
+ */
+public final class Tools {
+  private static final Logger LOG = LoggerFactory.getLogger(Tools.class);
+  private static final long ANSWER_SECONDS = 49;
+  private static final int MAX_IGNORED = 10;
+
+  /**
+   * A tool.
+   *
+   * @param role the lowest role that may call it; some arguments need a higher one
+   */
+  private record Tool(
+      String name, Role role, Function<ToolCall, CompletionStage<ObjectNode>> method) {}
+
+  /** The tools that every agent sees. */
+  private static final List<Tool> AT_WORK =
+      List.of(
+          new Tool("task_submit", Role.WORK, TaskTools::submit),
+          new Tool("task_ready", Role.READ, TaskTools::ready),
+          new Tool("task_claim", Role.WORK, TaskTools::claim),
+          new Tool("task_complete", Role.WORK, TaskTools::complete),
+          new Tool("task_status", Role.READ, TaskTools::status),
+          new Tool("send_message", Role.WORK, MessageTools::send),
+          new Tool("read_messages", Role.WORK, MessageTools::read),
+          new Tool("reserve_paths", Role.WORK, PathTool::reserve));
+
+  /** The tools that {@code ?tools=all} adds. */
+  private static final List<Tool> FURTHER =
+      List.of(
+          new Tool("swarm_init", Role.WORK, SwarmTools::init),
+          new Tool("swarm_status", Role.READ, SwarmTools::status),
+          new Tool("swarm_monitor", Role.READ, MeshTools::monitor),
+          new Tool("swarm_end", Role.ADMIN, SwarmTools::end),
+          new Tool("topology_optimize", Role.ADMIN, MeshTools::optimize),
+          new Tool("daa_communication", Role.WORK, MessageTools::send),
+          new Tool("daa_consensus", Role.READ, ConsensusTool::call),
+          new Tool("daa_fault_tolerance", Role.READ, FaultTool::call),
+          new Tool("memory_usage", Role.READ, MemoryTool::call),
+          new Tool("neural_patterns", Role.READ, OutcomeTool::call),
+          new Tool("performance_report", Role.READ, MeshTools::report));
+
+  private final Config descriptions =
+      ConfigFactory.parseResources(Tools.class, "/mcp-tools.conf").resolve();
+  private final MeshApi mesh;
+  private final ClassicActorSystemProvider system;
+
+  public Tools(MeshApi mesh, ClassicActorSystemProvider system) {
+    this.mesh = mesh;
+    this.system = system;
+  }
+
+  private static Stream<Tool> tools(boolean all) {
+    return all ? Stream.concat(AT_WORK.stream(), FURTHER.stream()) : AT_WORK.stream();
+  }
+
+  /** Returns the text that tells a model how the tools work together. */
+  public String instructions() {
+    return unfold(descriptions.getString("instructions"));
+  }
+
+  /** Returns the tools in the form of {@code tools/list}. */
+  public List<Map<String, Object>> definitions(boolean all) {
+    return tools(all)
+        .map(
+            tool -> {
+              Map<String, Object> definition =
+                  new HashMap<>(descriptions.getObject(tool.name()).unwrapped());
+              definition.put("name", tool.name());
+              definition.compute("description", (key, text) -> unfold(text.toString()));
+              return definition;
+            })
+        .toList();
+  }
+
+  private static String unfold(String lines) {
+    return lines.replaceAll("\\s+", " ");
+  }
+
+  /**
+   * Renews the agent's lease, and carries out a call whose arguments match the tool's schema.
+   * Returns the result of {@code tools/call} within 50 seconds. The stage does not fail: errors are
+   * results, so that the model sees them.
+   */
+  public CompletionStage<ObjectNode> call(Agent agent, String name, ObjectNode arguments) {
+    Tool tool = tools(true).filter(it -> it.name().equals(name)).findAny().orElseThrow();
+    Set<String> known = descriptions.getObject(name + ".inputSchema.properties").keySet();
+    ToolCall call = new ToolCall(mesh, agent, arguments.deepCopy().retain(known), system);
+    Executor threads = system.classicSystem().dispatcher();
+    return CompletableFuture.completedFuture(tool.role())
+        .thenAccept(agent.caller()::checkRole)
+        .thenCompose(allowed -> call.renewLease())
+        .thenComposeAsync(renewed -> tool.method().apply(call), threads)
+        .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+        .handleAsync(
+            (content, failure) ->
+                failure == null ? result(withIgnored(content, arguments, known)) : error(failure),
+            threads);
+  }
+
+  /** Names the unknown arguments, so that a model notices a misspelt one. */
+  private static ObjectNode withIgnored(
+      ObjectNode content, ObjectNode arguments, Set<String> known) {
+    arguments
+        .propertyStream()
+        .map(Map.Entry::getKey)
+        .filter(name -> !known.contains(name))
+        .limit(MAX_IGNORED)
+        .forEach(
+            name ->
+                content
+                    .withArrayProperty("warnings")
+                    .add(
+                        "the argument '%.100s' was ignored; %s"
+                            .formatted(name, Spelling.remedy(name, known))));
+    return content;
+  }
+
+  /** Renews an agent's lease without a call of a tool. */
+  public CompletionStage<?> renewLease(Agent agent) {
+    return new ToolCall(mesh, agent, JsonResponses.object(), system).renewLease();
+  }
+
+  /** Returns a result with structured content, and the same as text for older clients. */
+  public static ObjectNode result(ObjectNode content) {
+    return text(content).put("isError", false).set("structuredContent", content);
+  }
+
+  private static ObjectNode error(Throwable failure) {
+    Problem problem =
+        failure instanceof TimeoutException
+            ? Problem.outcomeUnknown(
+                "the mesh did not answer in time; check whether the call took effect, then try again")
+            : Problem.of(failure);
+    if (problem.status() == 500) {
+      LOG.error("A tool call failed", problem);
+    }
+    return text(problem.json()).put("isError", true);
+  }
+
+  private static ObjectNode text(ObjectNode content) {
+    ObjectNode result = JsonResponses.object();
+    result.putArray("content").addObject().put("type", "text").put("text", content.toString());
+    return result;
+  }
+}

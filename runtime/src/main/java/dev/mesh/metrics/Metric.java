@@ -1,0 +1,154 @@
+package dev.mesh.metrics;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The table of all metrics. Each has a path in JSON, and a name for Prometheus. A path that ends
+ * with {@code Ms} or {@code Percent} has that unit, and Prometheus gets seconds or a ratio. A name
+ * that ends with {@code _total} is a counter.
+ */
+public enum Metric {
+  CONNECTIVITY(
+      "network.connectivityPercent",
+      "mesh_connectivity_ratio",
+      "Share of the registered peers that this peer reaches, itself included."),
+  LATENCY("network.latencyMs", "mesh_latency_seconds", "Mean round-trip time of heartbeats."),
+  THROUGHPUT(
+      "network.messagesPerSecond",
+      "mesh_messages_per_second",
+      "Messages that this peer's actors send, without the streams between replicas."),
+  MESSAGES_SENT(
+      "network.messagesSent",
+      "mesh_messages_sent_total",
+      "Messages that this peer's actors have sent, without the streams between replicas."),
+  READ_ONLY_PERIODS(
+      "network.readOnlySpells",
+      "mesh_read_only_spells_total",
+      "How often this peer became read-only because it reached no majority."),
+  PARTITION_RESILIENCE(
+      "network.recoveryMs",
+      "mesh_recovery_seconds",
+      "Length of the last period in which this peer was read-only."),
+
+  DECISION_LATENCY(
+      "consensus.decisionLatencyMs",
+      "mesh_decision_latency_seconds",
+      "Mean time from a proposal to its approval or rejection, over the kept decisions."),
+  VOTE_PARTICIPATION(
+      "consensus.voteParticipationPercent",
+      "mesh_vote_participation_ratio",
+      "Mean share of the voters that have voted, over the kept decisions with an outcome."),
+  ELECTIONS(
+      "consensus.leaderChanges",
+      "mesh_leader_changes_total",
+      "How often a group of this peer got a new leader, or its leader a new term."),
+
+  PEERS("load.peers", "mesh_peers_up", "Peers that are up."),
+  SLOTS("load.slots", "mesh_slots", "Tasks that all peers together can run at once."),
+  RUNNING("load.running", "mesh_tasks_running", "Tasks that run at all peers."),
+  RESOURCE_UTILISATION(
+      "load.utilisationPercent",
+      "mesh_slots_used_ratio",
+      "Share of the slots for tasks that are in use, over all peers."),
+  LOAD_VARIANCE(
+      "load.variance",
+      "mesh_load_variance",
+      "Variance of the peers' loads; a load is a peer's number of tasks per slot."),
+  HOTSPOTS(
+      "load.hotspots",
+      "mesh_load_hotspots",
+      "Peers where tasks wait although another peer has a free slot."),
+  MIGRATION_FREQUENCY(
+      "load.tasksMoved",
+      "mesh_tasks_moved_total",
+      "Tasks that this peer had not begun and another peer has taken over."),
+
+  SUCCEEDED(
+      "attempts.succeeded",
+      "mesh_attempts_succeeded_total",
+      "Runs of handlers at this peer that returned a result."),
+  FAILED(
+      "attempts.failed",
+      "mesh_attempts_failed_total",
+      "Runs of handlers at this peer that failed or were cancelled."),
+  BUSY(
+      "attempts.busyMs",
+      "mesh_attempts_seconds_total",
+      "Time that ended runs of handlers have taken at this peer."),
+
+  SYNCS("store.syncs", "mesh_store_syncs_total", "Calls of fsync by this peer's store."),
+  SYNC_TIME(
+      "store.syncMs", "mesh_store_sync_seconds", "Mean time of about the last ten synced writes."),
+  WRITTEN(
+      "store.writtenBytes",
+      "mesh_store_written_bytes_total",
+      "Bytes that this peer's store has written."),
+  WAITING("store.waitingBytes", "mesh_store_waiting_bytes", "Bytes that wait to be written."),
+  FILES("store.fileBytes", "mesh_rocksdb_file_bytes", "Size of RocksDB's table files."),
+  MEMTABLES(
+      "store.memtableBytes", "mesh_rocksdb_memtable_bytes", "Size of RocksDB's tables in memory."),
+  COMPACTION(
+      "store.compactionBytes",
+      "mesh_rocksdb_pending_compaction_bytes",
+      "Bytes that RocksDB still has to compact, by its own estimate."),
+
+  MAILBOX_MESSAGES(
+      "mailboxes.messages",
+      "mesh_mailbox_messages",
+      "Messages in the mailboxes of all actors of this peer."),
+  LONGEST_MAILBOX(
+      "mailboxes.longest",
+      "mesh_mailbox_longest_messages",
+      "Messages in the fullest mailbox of an actor.");
+
+  private final String path;
+  final String exported;
+  final String help;
+
+  Metric(String path, String exported, String help) {
+    this.path = path;
+    this.exported = exported;
+    this.help = help;
+  }
+
+  /** Returns the area and the name in JSON, with a dot between them. */
+  public String path() {
+    return path;
+  }
+
+  boolean isCounter() {
+    return exported.endsWith("_total");
+  }
+
+  double inBaseUnit(double value) {
+    if (path.endsWith("Ms")) {
+      return value / 1_000;
+    }
+    return path.endsWith("Percent") ? value / 100 : value;
+  }
+
+  /** Returns whether a word is part of the constant's name or of the path. Only letters count. */
+  public boolean isNamed(String word) {
+    return letters(name() + path).contains(letters(word));
+  }
+
+  private static String letters(String text) {
+    return text.toLowerCase(Locale.ROOT).replaceAll("[^a-z]", "");
+  }
+
+  /** Writes a value at this metric's path. */
+  void put(ObjectNode json, JsonNode value) {
+    int dot = path.indexOf('.');
+    json.withObjectProperty(path.substring(0, dot)).set(path.substring(dot + 1), value);
+  }
+
+  public static ObjectNode json(Map<Metric, Double> values) {
+    ObjectNode json = JsonNodeFactory.instance.objectNode();
+    values.forEach((metric, value) -> metric.put(json, json.numberNode(value)));
+    return json;
+  }
+}

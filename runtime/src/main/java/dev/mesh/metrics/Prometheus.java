@@ -1,0 +1,90 @@
+package dev.mesh.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Gives Prometheus the {@link Metric}s, the times of HTTP requests and the JVM's metrics, by
+ * Micrometer. Thread-safe.
+ */
+public final class Prometheus implements AutoCloseable {
+  private static final Duration[] BUCKETS =
+      LongStream.of(1, 5, 25, 100, 500, 2_500, 10_000)
+          .mapToObj(Duration::ofMillis)
+          .toArray(Duration[]::new);
+
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final JvmGcMetrics collections = new JvmGcMetrics();
+  private final Map<Metric, Meter> meters = new EnumMap<>(Metric.class);
+  private Map<Metric, Double> values = Map.of();
+
+  public Prometheus() {
+    Stream.of(
+            collections,
+            new JvmMemoryMetrics(),
+            new JvmThreadMetrics(),
+            new ProcessorMetrics(),
+            new FileDescriptorMetrics(),
+            new UptimeMetrics())
+        .forEach(binder -> binder.bindTo(registry));
+  }
+
+  /**
+   * Records how long an HTTP request took. Each new {@code route} makes time series, so there must
+   * be few.
+   */
+  public void recordRequest(String route, String method, int status, long nanos) {
+    Timer.builder("mesh.http.requests")
+        .description("Time until the response begins, including requested waits.")
+        .tags("route", route, "method", method, "status", Integer.toString(status))
+        .serviceLevelObjectives(BUCKETS)
+        .register(registry)
+        .record(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Returns Prometheus's text format. A metric that {@code latest} lacks is absent. */
+  public synchronized String scrape(Map<Metric, Double> latest) {
+    values = latest;
+    for (Metric metric : Metric.values()) {
+      if (latest.containsKey(metric)) {
+        meters.computeIfAbsent(metric, this::register);
+      } else if (meters.containsKey(metric)) {
+        registry.remove(meters.remove(metric));
+      }
+    }
+    return registry.scrape();
+  }
+
+  private Meter register(Metric metric) {
+    ToDoubleFunction<Metric> value = it -> it.inBaseUnit(values.get(it));
+    return metric.isCounter()
+        ? FunctionCounter.builder(metric.exported, metric, value)
+            .description(metric.help)
+            .register(registry)
+        : Gauge.builder(metric.exported, metric, value).description(metric.help).register(registry);
+  }
+
+  @Override
+  public void close() {
+    collections.close();
+    registry.close();
+  }
+}

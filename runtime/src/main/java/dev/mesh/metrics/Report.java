@@ -1,0 +1,100 @@
+package dev.mesh.metrics;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A peer's measurements over a time, with the peak load and the number of peers that this load
+ * needs.
+ */
+public final class Report {
+  /** The share of the slots that stays free at the peak. */
+  private static final double HEADROOM = 0.25;
+
+  private static final int PERCENT = 100;
+
+  private final String peer;
+  private final Optional<Sample> whole;
+  private final Optional<Sample> peak;
+
+  Report(String peer, List<Sample> samples) {
+    this.peer = peer;
+    this.whole = samples.stream().reduce(Sample::plus);
+    this.peak =
+        samples.stream()
+            .filter(it -> it.find(Metric.RUNNING).isPresent())
+            .max(Comparator.comparingDouble(it -> max(it, Metric.RUNNING)));
+  }
+
+  private static double max(Sample sample, Metric metric) {
+    return sample.find(metric).orElseThrow().max();
+  }
+
+  /**
+   * Writes the report.
+   *
+   * @param isDetailed whether to add the mean, minimum and maximum of each gauge, and the growth of
+   *     each counter
+   */
+  public ObjectNode json(boolean isDetailed) {
+    ObjectNode json =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("peer", peer)
+            .put(
+                "summary",
+                peak.map(Report::summary).orElse("this peer has measured no load in that time"));
+    whole.ifPresent(it -> putTimes(json, it));
+    peak.ifPresent(
+        it ->
+            putTimes(json.putObject("peakLoad"), it)
+                .put("running", (int) max(it, Metric.RUNNING))
+                .put("slots", (int) max(it, Metric.SLOTS))
+                .put("peersNeeded", peersNeeded(it))
+                .put("saturated", isSaturated(it)));
+    if (isDetailed) {
+      ObjectNode metrics = json.putObject("metrics");
+      whole.ifPresent(
+          it ->
+              it.metrics()
+                  .forEach((metric, readings) -> metric.put(metrics, write(metric, readings))));
+    }
+    return json;
+  }
+
+  private static ObjectNode putTimes(ObjectNode json, Sample sample) {
+    return json.put("from", Instant.ofEpochMilli(sample.firstMillis()).toString())
+        .put("to", Instant.ofEpochMilli(sample.lastMillis()).toString());
+  }
+
+  private static ObjectNode write(Metric metric, Sample.Readings readings) {
+    ObjectNode json = JsonNodeFactory.instance.objectNode();
+    return metric.isCounter()
+        ? json.put("total", readings.sum())
+        : json.put("mean", readings.mean()).put("min", readings.min()).put("max", readings.max());
+  }
+
+  private static int peersNeeded(Sample peak) {
+    double slotsOfAPeer = max(peak, Metric.SLOTS) / max(peak, Metric.PEERS);
+    return (int)
+        Math.max(1, Math.ceil(max(peak, Metric.RUNNING) / (slotsOfAPeer * (1 - HEADROOM))));
+  }
+
+  private static boolean isSaturated(Sample peak) {
+    return max(peak, Metric.RESOURCE_UTILISATION) >= PERCENT;
+  }
+
+  private static String summary(Sample peak) {
+    return "at the highest reading, %.0f of %.0f slots were busy; peers needed for that with %.0f%% headroom: %d%s"
+        .formatted(
+            max(peak, Metric.RUNNING),
+            max(peak, Metric.SLOTS),
+            PERCENT * HEADROOM,
+            peersNeeded(peak),
+            isSaturated(peak) ? " or more, because further tasks may have waited" : "");
+  }
+}

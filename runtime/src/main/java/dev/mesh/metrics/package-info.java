@@ -1,0 +1,5 @@
+/**
+ * The measurements of a peer, their history in its store, and reports on them. Begin with {@link
+ * dev.mesh.metrics.Metric}. {@code node.NodeMetrics} does the measuring.
+ */
+package dev.mesh.metrics;

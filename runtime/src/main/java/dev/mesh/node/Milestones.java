@@ -1,0 +1,169 @@
+package dev.mesh.node;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.typesafe.config.Config;
+import dev.mesh.Mesh;
+import dev.mesh.http.api.JobApi;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonFields;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.PeerJson;
+import dev.mesh.memory.Memory;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.OpenCalls;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the start of this peer and the beginning and end of jobs in the shared memory, and runs
+ * the operator's {@link Hook}s for them. Thread-safe.
+ */
+final class Milestones implements JobApi {
+  private static final Logger LOG = LoggerFactory.getLogger(Milestones.class);
+  private static final String NAMESPACE = "mesh";
+  private static final String NETWORK = "mesh:network:";
+  private static final Duration JOB_TTL = Duration.ofDays(7);
+  private static final int START_TRIES = 60;
+  private static final int MAX_JOB_CALLS = 16;
+
+  /**
+   * Jobs leave no records while the memory is fuller than this, so that the records never crowd out
+   * users' data.
+   */
+  private static final double MAX_MEMORY_SHARE = 0.5;
+
+  /** The settings that a peer records at its start, by topic. None of them is secret. */
+  private static final Map<String, List<String>> RECORDED =
+      Map.of(
+          "topology",
+              List.of("mesh.name", "mesh.zone", "mesh.capabilities", "mesh.seeds", "mesh.expect"),
+          "communication",
+              List.of(
+                  "pekko.remote.artery.transport",
+                  "mesh.heartbeat.interval",
+                  "mesh.heartbeat.timeout",
+                  "mesh.gossip.interval"),
+          "consensus",
+              List.of(
+                  "mesh.replication.groups",
+                  "mesh.replication.election-timeout",
+                  "mesh.replication.lease-reads",
+                  "mesh.replication.replace-after"));
+
+  private final MeshApi mesh;
+  private final NodeSettings settings;
+  private final AtomicBoolean hasStarted = new AtomicBoolean();
+  private final Semaphore jobCalls = new Semaphore(MAX_JOB_CALLS);
+
+  Milestones(MeshApi mesh, NodeSettings settings) {
+    this.mesh = mesh;
+    this.settings = settings;
+  }
+
+  /** Records the settings, when the first actor system of this process is ready. */
+  void onReady(Mesh ready) {
+    if (hasStarted.getAndSet(true)) {
+      return;
+    }
+    Config config = ready.system().settings().config();
+    ObjectNode json = newRecord();
+    RECORDED.forEach(
+        (topic, keys) ->
+            keys.forEach(
+                key -> json.withObjectProperty(topic).putPOJO(key, config.getAnyRef(key))));
+    recordSettings(ready, json, START_TRIES).thenRunAsync(() -> settings.afterStart().run(json));
+  }
+
+  private static CompletionStage<Void> recordSettings(Mesh peer, ObjectNode json, int triesLeft) {
+    return peer.memory(NAMESPACE)
+        .put("mesh:settings:" + peer.self(), Json.bytes(json))
+        .thenAccept(version -> {})
+        .exceptionallyCompose(
+            failure -> {
+              if (triesLeft == 1) {
+                LOG.warn(
+                    "The settings of this peer are not recorded: {}", Failures.describe(failure));
+                return CompletableFuture.completedStage(null);
+              }
+              return OpenCalls.get(peer.system())
+                  .after(
+                      Duration.ofSeconds(1),
+                      (why, uncertain) -> new IllegalStateException(why),
+                      () -> recordSettings(peer, json, triesLeft - 1));
+            });
+  }
+
+  @Override
+  public CompletionStage<ObjectNode> begin(String group) {
+    ObjectNode json = newRecord().put("job", group);
+    json.putArray("peers").addAll(mesh.peers().stream().map(PeerJson::write).toList());
+    return record(NETWORK + group, json, settings.beforeJob());
+  }
+
+  @Override
+  public CompletionStage<ObjectNode> end(String group, ObjectNode counts) {
+    ObjectNode json = newRecord().put("job", group).set("tasks", counts);
+    return memory()
+        .get(NETWORK + group)
+        .thenApply(
+            found ->
+                found
+                    .flatMap(it -> JsonFields.time(Json.readTree(it.value().toArray()), "time"))
+                    .map(begun -> Duration.between(begun, Instant.now())))
+        .thenCompose(
+            length -> {
+              length.ifPresent(it -> json.put("duration", it.toString()));
+              return mesh.report(length.orElse(Duration.ofMinutes(1)));
+            })
+        .thenCompose(
+            report ->
+                record(
+                    "mesh:metrics:" + group,
+                    json.set("report", report.json(true)),
+                    settings.afterJob()));
+  }
+
+  private CompletionStage<ObjectNode> record(String key, ObjectNode json, Hook hook) {
+    Memory memory = memory();
+    if (!jobCalls.tryAcquire()) {
+      throw new Problem(
+          429,
+          "too-much",
+          "%d other jobs begin or end at this peer right now; try again".formatted(MAX_JOB_CALLS));
+    }
+    return memory
+        .usage()
+        .thenCompose(
+            usage ->
+                usage.share() > MAX_MEMORY_SHARE
+                    ? CompletableFuture.completedStage(
+                        json.put(
+                            "warning",
+                            "'%s' is not stored, because the shared memory is more than half full"
+                                .formatted(key)))
+                    : memory.put(key, Json.bytes(json), JOB_TTL).thenApply(version -> json))
+        .thenComposeAsync(hook::run)
+        .whenComplete((done, failure) -> jobCalls.release())
+        .thenApply(failure -> failure.map(why -> json.put("warning", why)).orElse(json));
+  }
+
+  private ObjectNode newRecord() {
+    return JsonResponses.object()
+        .put("peer", mesh.health().peer())
+        .put("time", Instant.now().toString());
+  }
+
+  private Memory memory() {
+    return mesh.memory(NAMESPACE).orElseThrow(() -> Problem.starting(mesh.health()));
+  }
+}

@@ -1,0 +1,82 @@
+package dev.mesh.node;
+
+import dev.mesh.Mesh;
+import dev.mesh.groups.admin.GroupOperations;
+import dev.mesh.groups.admin.GroupOverview;
+import dev.mesh.peer.protocols.OverlayActor;
+import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.ReplicaPlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
+
+/**
+ * An immediate run of the leader balancing and the neighbour search. It gives each group its
+ * planned leader, and looks for this peer's missing neighbours.
+ */
+record Rewiring(Mesh mesh, GroupOperations groups) {
+  /** How long new neighbours may take to answer. */
+  private static final long ANSWER_MILLIS = 500;
+
+  /** Returns a sentence for each change. */
+  CompletionStage<List<String>> run() {
+    List<PeerId> before = mesh.state().neighbours();
+    mesh.system().eventStream().tell(new EventStream.Publish<>(new OverlayActor.Search()));
+    return groups
+        .overview()
+        .thenCompose(this::moveLeaders)
+        .thenApplyAsync(
+            changes -> {
+              List<PeerId> after = mesh.state().neighbours();
+              if (!Set.copyOf(before).equals(Set.copyOf(after))) {
+                changes.add(
+                    "the neighbours of %s were %s and are now %s"
+                        .formatted(mesh.self(), before, after));
+              }
+              return changes;
+            },
+            CompletableFuture.delayedExecutor(ANSWER_MILLIS, TimeUnit.MILLISECONDS));
+  }
+
+  private CompletionStage<List<String>> moveLeaders(List<GroupOverview> overviews) {
+    ReplicaPlan plan =
+        new ReplicaPlan(
+            mesh.state().directory(), mesh.state().healthReport().present(), Set.of(), 1);
+    List<String> changes = new ArrayList<>();
+    CompletionStage<?> moved = CompletableFuture.completedStage(null);
+    for (GroupOverview group : overviews) {
+      Optional<PeerId> planned =
+          plan.targetReplicas(group.group()).stream()
+              .findFirst()
+              .filter(peer -> canTakeOver(group, peer));
+      if (planned.isPresent()) {
+        moved = moved.thenCompose(done -> move(group, planned.get())).thenAccept(changes::add);
+      }
+    }
+    return moved.thenApply(done -> changes);
+  }
+
+  private static boolean canTakeOver(GroupOverview group, PeerId peer) {
+    return group.leader().filter(leader -> !leader.equals(peer)).isPresent()
+        && group.members().stream()
+            .anyMatch(it -> it.peer().equals(peer) && it.voter() && it.reachable());
+  }
+
+  private CompletionStage<String> move(GroupOverview group, PeerId to) {
+    return groups
+        .transfer(Integer.toString(group.group().value()), to.value())
+        .handle(
+            (done, failure) ->
+                failure == null
+                    ? "the leadership of %s moves from %s to %s"
+                        .formatted(group.group(), group.leader().orElseThrow(), to)
+                    : "the leadership of %s could not move to %s: %s"
+                        .formatted(group.group(), to, Failures.describe(failure)));
+  }
+}

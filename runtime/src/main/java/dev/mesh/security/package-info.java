@@ -1,0 +1,5 @@
+/**
+ * Certificates and TLS. Begin with {@link dev.mesh.security.PeerKeys}. {@code cli.security} makes
+ * the certificates, and {@code http.access} checks the tokens of clients.
+ */
+package dev.mesh.security;

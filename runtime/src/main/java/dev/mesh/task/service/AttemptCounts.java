@@ -1,0 +1,51 @@
+package dev.mesh.task.service;
+
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.ExtensionId;
+
+/**
+ * Counts the runs of handlers that have ended in this actor system. A Pekko extension; thread-safe.
+ */
+public final class AttemptCounts implements Extension {
+  private static final ExtensionId<AttemptCounts> ID =
+      new ExtensionId<>() {
+        @Override
+        public AttemptCounts createExtension(ActorSystem<?> system) {
+          return new AttemptCounts();
+        }
+      };
+
+  private final LongAdder succeeded = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final LongAdder busyNanos = new LongAdder();
+
+  AttemptCounts() {}
+
+  public static AttemptCounts get(ActorSystem<?> system) {
+    return system.registerExtension(ID);
+  }
+
+  void count(Outcome outcome, long nanos) {
+    busyNanos.add(nanos);
+    if (outcome == Outcome.SUCCESS) {
+      succeeded.increment();
+    } else if (outcome != Outcome.SUSPENDED) {
+      failed.increment();
+    }
+  }
+
+  public long succeeded() {
+    return succeeded.sum();
+  }
+
+  public long failed() {
+    return failed.sum();
+  }
+
+  public long busyNanos() {
+    return busyNanos.sum();
+  }
+}

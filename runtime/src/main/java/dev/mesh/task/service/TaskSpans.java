@@ -1,0 +1,110 @@
+package dev.mesh.task.service;
+
+import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Trace;
+import io.opentelemetry.api.GlobalOpenTelemetry;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanBuilder;
+import io.opentelemetry.api.trace.SpanContext;
+import io.opentelemetry.api.trace.SpanKind;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.context.Context;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The OpenTelemetry spans of one run of a handler: the wait, the attempt, and each step. Only a
+ * task with a trace has spans. They go to the JVM's global OpenTelemetry, if it has one.
+ */
+record TaskSpans(Optional<Span> attempt) {
+  static final TaskSpans NONE = new TaskSpans(Optional.empty());
+
+  static Optional<String> currentTraceparent() {
+    return Optional.of(Span.current().getSpanContext())
+        .filter(SpanContext::isValid)
+        .map(
+            it ->
+                String.join(
+                    "-", "00", it.getTraceId(), it.getSpanId(), it.getTraceFlags().asHex()));
+  }
+
+  /**
+   * Records the wait, and starts the attempt. The first attempt has waited since the submission, a
+   * later one since its award.
+   */
+  static TaskSpans start(Execution.Run run) {
+    return run.award()
+        .content()
+        .readTrace()
+        .map(
+            trace -> {
+              long sinceMillis =
+                  run.award().attempt() == 1 ? trace.submittedAtMillis() : run.award().at();
+              child("wait", run, trace)
+                  .setStartTimestamp(
+                      Math.min(sinceMillis, System.currentTimeMillis()), TimeUnit.MILLISECONDS)
+                  .startSpan()
+                  .end();
+              return new TaskSpans(
+                  Optional.of(child("run", run, trace).setSpanKind(SpanKind.CONSUMER).startSpan()));
+            })
+        .orElse(NONE);
+  }
+
+  private static SpanBuilder child(String verb, Execution.Run run, Trace trace) {
+    String[] parts = trace.traceparent().split("-", -1);
+    SpanContext submitter =
+        SpanContext.createFromRemoteParent(
+            parts[1], parts[2], TraceFlags.fromHex(parts[3], 0), TraceState.getDefault());
+    return child(verb + " " + run.kind(), Span.wrap(submitter))
+        .setAttribute("mesh.task.id", run.award().id())
+        .setAttribute("mesh.task.attempt", run.award().attempt());
+  }
+
+  private static SpanBuilder child(String name, Span parent) {
+    return GlobalOpenTelemetry.getOrNoop()
+        .getTracer("dev.mesh")
+        .spanBuilder(name)
+        .setParent(Context.root().with(parent));
+  }
+
+  /** Calls the handler, whose own spans and tasks then belong to the attempt. */
+  <T> T inAttempt(Callable<T> handler) throws Exception {
+    return attempt.isEmpty() ? handler.call() : within(attempt.get(), handler);
+  }
+
+  <T> T inStep(String name, Callable<T> work) throws Exception {
+    if (attempt.isEmpty()) {
+      return work.call();
+    }
+    Span step = child("step " + name, attempt.get()).startSpan();
+    try {
+      return within(step, work);
+    } catch (Exception e) {
+      step.setStatus(StatusCode.ERROR, Failures.describe(e));
+      throw e;
+    } finally {
+      step.end();
+    }
+  }
+
+  private static <T> T within(Span span, Callable<T> work) throws Exception {
+    return Context.root().with(span).wrap(work).call();
+  }
+
+  void end(Outcome outcome, Bytes output) {
+    attempt.ifPresent(
+        span -> {
+          if (outcome != Outcome.SUCCESS && outcome != Outcome.SUSPENDED) {
+            span.setStatus(StatusCode.ERROR, output.asUtf8());
+          }
+          span.setAttribute("mesh.task.outcome", outcome.name().toLowerCase(Locale.ROOT)).end();
+        });
+  }
+}
