@@ -90,6 +90,7 @@ public final class MeshNode implements AutoCloseable {
   private volatile String waitReason = "the actor system is starting";
   private volatile boolean isAborted;
   private HttpServer http;
+  private Optional<RemotingProxy> proxy = Optional.empty();
 
   private MeshNode(
       Config config,
@@ -145,6 +146,7 @@ public final class MeshNode implements AutoCloseable {
       try {
         node.recorder.start();
         node.http = HttpServer.start(node.api, httpSettings).toCompletableFuture().join();
+        node.proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
         node.startSystem();
         return node;
       } catch (RuntimeException e) {
@@ -209,16 +211,17 @@ public final class MeshNode implements AutoCloseable {
   }
 
   private void startSystem() {
+    Config own = proxy.map(RemotingProxy::innerConfig).orElse(config);
     ActorSystem<Void> system;
     try {
       org.apache.pekko.actor.ActorSystem classic =
           org.apache.pekko.actor.ActorSystem.create(
-              SYSTEM,
-              ActorSystemSetup.create(BootstrapSetup.create(config), new EventsSetup(events)));
+              SYSTEM, ActorSystemSetup.create(BootstrapSetup.create(own), new EventsSetup(events)));
       system = Adapter.toTyped(classic);
     } catch (RuntimeException e) {
-      throw new NodeException(startFailure(e), e);
+      throw NodeException.systemFailed(config, e);
     }
+    proxy.ifPresent(it -> it.forwardTo(system));
     Mesh started;
     try {
       StoreExtension.get(system).use(store.store());
@@ -233,23 +236,6 @@ public final class MeshNode implements AutoCloseable {
     started.ready().thenAcceptAsync(milestones::onReady, lifecycle);
     started.failed().thenAcceptAsync(this::fail, lifecycle);
     started.left().thenRunAsync(this::hasLeft, lifecycle);
-  }
-
-  private String startFailure(RuntimeException failure) {
-    String address =
-        config.getString("pekko.remote.artery.canonical.hostname")
-            + ":"
-            + config.getInt("pekko.remote.artery.canonical.port");
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof java.net.BindException
-          || cause.getClass().getSimpleName().startsWith("RemoteTransport")) {
-        return ("this peer cannot listen on %s (%s); choose another port with --port or"
-                + " pekko.remote.artery.canonical.port, or an address of this machine with --host"
-                + " or pekko.remote.artery.canonical.hostname")
-            .formatted(address, cause.getMessage());
-      }
-    }
-    return "the actor system failed to start: " + Failures.describe(failure);
   }
 
   /** Terminates the actor system, then starts a new one on the same store. */
@@ -370,6 +356,7 @@ public final class MeshNode implements AutoCloseable {
       stop(last.system(), answered);
     }
     answered.toCompletableFuture().join();
+    proxy.ifPresent(RemotingProxy::close);
     reported.join();
     store.close();
   }

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -38,6 +39,9 @@ public final class Exposure {
       requireLoopback(
           bound.isEmpty() ? config.getString("pekko.remote.artery.canonical.hostname") : bound);
       requireLoopback(config.getString("mesh.http.host"));
+      Optional.of(config.getString("mesh.replication.link-host"))
+          .filter(host -> !host.isEmpty())
+          .ifPresent(Exposure::requireLoopback);
     }
   }
 

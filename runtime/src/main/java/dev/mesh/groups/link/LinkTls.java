@@ -2,6 +2,9 @@ package dev.mesh.groups.link;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.mesh.security.ConnectionLimiter;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -26,11 +29,21 @@ public interface LinkTls {
   LinkTls NONE =
       new LinkTls() {
         @Override
+        public ServerBootstrap newServer(EventLoopGroup loop) {
+          return new ServerBootstrap().group(loop);
+        }
+
+        @Override
         public void serve(SocketChannel channel) {}
 
         @Override
         public void connect(SocketChannel channel, String host, int port) {}
       };
+
+  /** Prepares the server for the streams of other peers. */
+  default ServerBootstrap newServer(EventLoopGroup loop) {
+    return ConnectionLimiter.newServer(loop);
+  }
 
   /** Secures a stream that another peer has opened. */
   void serve(SocketChannel channel);

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.slf4j.Logger;
@@ -63,7 +64,21 @@ public final class LinkTransport implements AutoCloseable {
       Timing timing,
       LinkTls tls) {
 
+    public static final String HOST = "mesh.replication.link-host";
+
     private static final int MAX_UNSENT_BYTES = 16 * 1024 * 1024;
+
+    /**
+     * Returns the interface that the streams listen on: {@value #HOST}, else that of Pekko's
+     * remoting.
+     */
+    public static String bindHost(Config config) {
+      return Stream.of(HOST, "pekko.remote.artery.bind.hostname")
+          .map(config::getString)
+          .filter(host -> !host.isEmpty())
+          .findFirst()
+          .orElse(config.getString("pekko.remote.artery.canonical.hostname"));
+    }
 
     /**
      * Returns settings that use the same local addresses as Pekko's remoting, with the same
@@ -72,12 +87,12 @@ public final class LinkTransport implements AutoCloseable {
     public static Settings of(
         ActorSystem<?> system, MeshId mesh, PeerId self, int bindPort, int maxFrameBytes) {
       Config artery = system.settings().config().getConfig("pekko.remote.artery");
-      String bindHost = artery.getString("bind.hostname");
+
       return new Settings(
           mesh,
           self,
           new LocalAddresses(
-              bindHost.isEmpty() ? artery.getString("canonical.hostname") : bindHost,
+              bindHost(system.settings().config()),
               bindPort,
               Optional.of(artery.getString("advanced.tcp.outbound-client-hostname"))
                   .filter(host -> !host.isEmpty())),
@@ -164,8 +179,9 @@ public final class LinkTransport implements AutoCloseable {
 
   private Channel listen() {
     ServerBootstrap bootstrap =
-        new ServerBootstrap()
-            .group(loop.group())
+        settings
+            .tls()
+            .newServer(loop.group())
             .channel(NioServerSocketChannel.class)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childHandler(
@@ -178,7 +194,7 @@ public final class LinkTransport implements AutoCloseable {
     ChannelFuture bound = bootstrap.bind(settings.local().bindHost(), settings.local().bindPort());
     if (!bound.awaitUninterruptibly().isSuccess()) {
       throw new IllegalStateException(
-          "the streams between replicas cannot listen on %s:%d (%s): change mesh.replication.link-port or pekko.remote.artery.bind.hostname"
+          "the streams between replicas cannot listen on %s:%d (%s): change mesh.replication.link-port or link-host"
               .formatted(
                   settings.local().bindHost(),
                   settings.local().bindPort(),

@@ -1,0 +1,102 @@
+package dev.mesh.security;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Limits the connections from each address to a port for peers. A peer needs only a few, while a
+ * stranger's flood of handshakes would delay the mesh. Used only by the thread that accepts the
+ * connections.
+ */
+public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
+  /**
+   * The number of connections that an address may open at once. Several peers may share an address.
+   */
+  static final int BURST = 64;
+
+  /** After its burst, an address may open one connection in this time. */
+  static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  static final int MAX_OPEN = 256;
+
+  /** Beyond this number of addresses, the one that was silent longest is forgotten. */
+  private static final int MAX_ADDRESSES = 10_000;
+
+  /** The connections of one address, as a token bucket. */
+  static final class Allowance {
+    private final AtomicInteger open = new AtomicInteger();
+
+    /** The time at which the whole burst is available again. */
+    private long fullAtNanos;
+
+    Allowance(long nowNanos) {
+      fullAtNanos = nowNanos;
+    }
+
+    boolean tryOpen(long nowNanos) {
+      long usedNanos = Math.max(0, fullAtNanos - nowNanos) + INTERVAL_NANOS;
+      if (usedNanos > BURST * INTERVAL_NANOS || open.get() >= MAX_OPEN) {
+        return false;
+      }
+      fullAtNanos = nowNanos + usedNanos;
+      open.incrementAndGet();
+      return true;
+    }
+
+    /** May be called on any thread. */
+    void closed() {
+      open.decrementAndGet();
+    }
+  }
+
+  private final Map<InetAddress, Allowance> addresses = new LinkedHashMap<>(16, 0.75f, true);
+
+  private ConnectionLimiter() {}
+
+  /**
+   * Prepares a server that accepts on a thread of its own, and passes the admitted connections to
+   * {@code workers}. The thread ends when the server closes.
+   */
+  public static ServerBootstrap newServer(EventLoopGroup workers) {
+    EventLoopGroup acceptor =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("mesh-accept", true), NioIoHandler.newFactory());
+    return new ServerBootstrap().group(acceptor, workers).handler(new ConnectionLimiter());
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext server, Object accepted) {
+    Channel connection = (Channel) accepted;
+    Allowance allowance =
+        addresses.computeIfAbsent(
+            ((InetSocketAddress) connection.remoteAddress()).getAddress(),
+            any -> new Allowance(System.nanoTime()));
+    if (addresses.size() > MAX_ADDRESSES) {
+      addresses.remove(addresses.keySet().iterator().next());
+    }
+    if (allowance.tryOpen(System.nanoTime())) {
+      connection.closeFuture().addListener(done -> allowance.closed());
+      server.fireChannelRead(connection);
+    } else {
+      connection.unsafe().closeForcibly(); // close() needs a channel that has a thread
+    }
+  }
+
+  @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the thread
+  public void channelUnregistered(ChannelHandlerContext server) {
+    server.executor().parent().shutdownGracefully();
+  }
+}
