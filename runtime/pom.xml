@@ -72,7 +72,19 @@
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <includeScope>runtime</includeScope>
+              <excludeGroupIds>org.bouncycastle</excludeGroupIds>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <!-- Only the commands that make certificates get Bouncy Castle. Its large signed jars would take
+               memory in every peer, even unused. -->
+          <execution>
+            <id>lib-keys</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <includeGroupIds>org.bouncycastle</includeGroupIds>
+              <outputDirectory>${project.build.directory}/lib/keys</outputDirectory>
             </configuration>
           </execution>
         </executions>
