@@ -1,0 +1,37 @@
+package dev.mesh.protocols.pbft;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.pbft.message.PbftCodec;
+import dev.mesh.protocols.pbft.message.PbftMessage;
+
+/**
+ * A fact that a replica must remember after a crash. A record replaces the one with the same kind
+ * and sequence number. Writing a {@link Kind#STABLE} record deletes those with lower numbers.
+ *
+ * @param sequence {@link #PERMANENT} for a record that no checkpoint deletes
+ */
+public record DiskRecord(Kind kind, long sequence, Bytes content) {
+  static final long PERMANENT = Long.MAX_VALUE;
+
+  /** The order is part of the binary form. Records are restored in this order. */
+  public enum Kind {
+    /** The current view, and the wanted one. */
+    VIEW,
+    VIEW_CHANGE,
+    NEW_VIEW,
+    /** The replica has recovered from the loss of its former disk. */
+    RECOVERED,
+    SNAPSHOT,
+    STABLE,
+    PRE_PREPARE,
+    PREPARED
+  }
+
+  static DiskRecord of(Kind kind, long sequence, PbftMessage message) {
+    return new DiskRecord(kind, sequence, PbftCodec.encode(message));
+  }
+
+  <M extends PbftMessage> M as(Class<M> type) {
+    return type.cast(PbftCodec.decode(content));
+  }
+}

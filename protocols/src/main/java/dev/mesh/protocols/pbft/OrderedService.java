@@ -1,0 +1,25 @@
+package dev.mesh.protocols.pbft;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.pbft.message.Certificate;
+import dev.mesh.protocols.pbft.message.Lane;
+import dev.mesh.protocols.pbft.message.Reply;
+import dev.mesh.protocols.pbft.message.RequestBatch;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The receiver of committed batches. Requests go into a consensus protocol and come out here, so
+ * another protocol could serve the same interface. Implementations are deterministic.
+ */
+public interface OrderedService {
+  /** Executes the next batch, and returns the replies to the requests that were new. */
+  List<Reply> deliver(long sequence, RequestBatch batch, Certificate certificate);
+
+  Optional<Reply> lastReply(Lane lane);
+
+  /** Returns the whole state. Equal histories give equal bytes. */
+  Bytes snapshot();
+
+  void restore(Bytes snapshot);
+}

@@ -1,0 +1,143 @@
+package dev.mesh.protocols.pbft;
+
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.Lane;
+import dev.mesh.protocols.pbft.message.Limits;
+import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.RequestBatch;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The requests that wait for execution, at most one for each lane. Each client has its own timer
+ * and its own turn in a batch, so that no client's requests can hide or delay those of another.
+ */
+final class RequestPool {
+  private static final class Backlog {
+    /** The oldest request comes first. */
+    final Map<Lane, Request> requests = new LinkedHashMap<>();
+
+    int waitedTicks;
+
+    Request oldest() {
+      return requests.values().iterator().next();
+    }
+  }
+
+  /**
+   * A client, and the participant from which its request came. A backup forwards only the request
+   * that it times.
+   */
+  private record Source(PeerId client, PeerId sender) {}
+
+  private final Map<PeerId, Backlog> backlogs = new TreeMap<>();
+
+  /** The lanes whose requests have not been proposed in this view. */
+  private final Set<Lane> unproposed = new HashSet<>();
+
+  /**
+   * The order of proposing: the first source has the next turn. Lanes that are no longer unproposed
+   * are skipped.
+   */
+  private final Map<Source, Set<Lane>> turns = new LinkedHashMap<>();
+
+  /** Adds a request. A later request of a lane takes the place of the earlier one. */
+  void add(PeerId sender, Request request) {
+    Lane lane = request.lane();
+    Map<Lane, Request> requests =
+        backlogs.computeIfAbsent(lane.client(), any -> new Backlog()).requests;
+    if (!requests.containsKey(lane) || request.number() > requests.get(lane).number()) {
+      requests.put(lane, request);
+      enqueue(sender, lane);
+    } else if (unproposed.contains(lane)) {
+      enqueue(sender, lane);
+    }
+  }
+
+  private void enqueue(PeerId sender, Lane lane) {
+    unproposed.add(lane);
+    turns
+        .computeIfAbsent(new Source(lane.client(), sender), any -> new LinkedHashSet<>())
+        .add(lane);
+  }
+
+  /**
+   * Notes that a lane was served. The client's timer starts again only if this lane has waited
+   * longest.
+   */
+  void onExecuted(Lane lane, long number) {
+    Backlog backlog = backlogs.get(lane.client());
+    if (backlog == null || !backlog.requests.containsKey(lane)) {
+      return;
+    }
+    if (backlog.oldest().lane().equals(lane)) {
+      backlog.waitedTicks = 0;
+    }
+    Request request = backlog.requests.remove(lane);
+    if (request.number() > number) {
+      backlog.requests.put(lane, request);
+      return;
+    }
+    unproposed.remove(lane);
+    if (backlog.requests.isEmpty()) {
+      backlogs.remove(lane.client());
+    }
+  }
+
+  /** Takes requests from all sources in turn, until the batch is full. */
+  RequestBatch takeBatch() {
+    List<Request> batch = new ArrayList<>();
+    int bytes = 0;
+    while (!turns.isEmpty() && batch.size() < Limits.MAX_BATCH_REQUESTS) {
+      Source source = turns.keySet().iterator().next();
+      Lane lane = turns.get(source).iterator().next();
+      if (unproposed.contains(lane)) {
+        Request request = backlogs.get(lane.client()).requests.get(lane);
+        bytes += request.sizeBytes();
+        if (bytes > Limits.MAX_BATCH_BYTES) {
+          break;
+        }
+        batch.add(request);
+        unproposed.remove(lane);
+      }
+      Set<Lane> rest = turns.remove(source);
+      rest.remove(lane);
+      if (!rest.isEmpty()) {
+        turns.put(source, rest);
+      }
+    }
+    return RequestBatch.of(batch);
+  }
+
+  int unproposedCount() {
+    return unproposed.size();
+  }
+
+  void onNewView() {
+    backlogs.values().forEach(backlog -> backlog.waitedTicks = 0);
+    turns.clear();
+    all().forEach(request -> enqueue(request.lane().client(), request.lane()));
+  }
+
+  /** Advances the timers, and returns the ticks of the one that has run longest. */
+  int tick() {
+    backlogs.values().forEach(backlog -> backlog.waitedTicks++);
+    return backlogs.values().stream().mapToInt(backlog -> backlog.waitedTicks).max().orElse(0);
+  }
+
+  List<Request> oldestOfEachClient() {
+    return backlogs.values().stream().map(Backlog::oldest).toList();
+  }
+
+  List<Request> all() {
+    return backlogs.values().stream()
+        .flatMap(backlog -> backlog.requests.values().stream())
+        .toList();
+  }
+}

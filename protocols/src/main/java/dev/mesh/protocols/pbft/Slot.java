@@ -1,0 +1,89 @@
+package dev.mesh.protocols.pbft;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.CertifiedBatch;
+import dev.mesh.protocols.pbft.message.Phase;
+import dev.mesh.protocols.pbft.message.PrePrepare;
+import dev.mesh.protocols.pbft.message.RequestBatch;
+import dev.mesh.protocols.pbft.message.SignedVote;
+import dev.mesh.protocols.pbft.message.Vote;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A replica's knowledge of one sequence number. It holds one vote for each replica and phase, of
+ * the latest view.
+ */
+final class Slot {
+  Optional<PrePrepare> accepted = Optional.empty();
+
+  /** The prepared certificate of the latest view in which this replica got one. */
+  Optional<CertifiedBatch> prepared = Optional.empty();
+
+  Optional<CertifiedBatch> committed = Optional.empty();
+
+  /**
+   * The votes that this replica has signed for the accepted batch. They may still wait for the
+   * disk.
+   */
+  final Map<Phase, SignedVote> ownVotes = new EnumMap<>(Phase.class);
+
+  int ageTicks;
+
+  private final Map<Phase, Map<PeerId, SignedVote>> votes = new EnumMap<>(Phase.class);
+
+  void accept(PrePrepare prePrepare) {
+    accepted = Optional.of(prePrepare);
+    ownVotes.clear();
+    ageTicks = 0;
+  }
+
+  boolean isAcceptedIn(long view) {
+    return accepted.isPresent() && accepted.get().vote().view() == view;
+  }
+
+  boolean isPreparedIn(long view) {
+    return prepared.isPresent() && prepared.get().certificate().vote().view() == view;
+  }
+
+  /**
+   * Adds a vote, unless its signer has voted in this view or a later one. Returns that vote then.
+   */
+  Optional<SignedVote> add(SignedVote signed) {
+    Map<PeerId, SignedVote> bySigner =
+        votes.computeIfAbsent(signed.vote().phase(), any -> new LinkedHashMap<>());
+    SignedVote known = bySigner.get(signed.signer());
+    if (known != null && known.vote().view() >= signed.vote().view()) {
+      return Optional.of(known);
+    }
+    bySigner.put(signed.signer(), signed);
+    return Optional.empty();
+  }
+
+  /** Returns up to {@code max} signatures for a vote, each from another replica. */
+  List<SignedVote> matching(Vote vote, int max) {
+    List<SignedVote> found = new ArrayList<>();
+    for (SignedVote signed : votes.getOrDefault(vote.phase(), Map.of()).values()) {
+      if (found.size() < max && signed.vote().equals(vote)) {
+        found.add(signed);
+      }
+    }
+    return found;
+  }
+
+  Optional<RequestBatch> batch(Bytes digest) {
+    return Stream.of(
+            accepted.map(PrePrepare::batch),
+            prepared.map(CertifiedBatch::batch),
+            committed.map(CertifiedBatch::batch))
+        .flatMap(Optional::stream)
+        .filter(batch -> batch.digest().equals(digest))
+        .findFirst();
+  }
+}

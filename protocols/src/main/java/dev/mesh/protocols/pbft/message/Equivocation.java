@@ -1,0 +1,35 @@
+package dev.mesh.protocols.pbft.message;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+
+/**
+ * Two votes of one replica that contradict each other. Anybody with the replica's public key can
+ * check them.
+ */
+public record Equivocation(Bytes groupId, SignedVote first, SignedVote second) {
+  public PeerId accused() {
+    return first.signer();
+  }
+
+  public boolean isProven(Signatures keys) {
+    return first.signer().equals(second.signer())
+        && first.vote().contradicts(second.vote())
+        && first.isGenuine(groupId, keys)
+        && second.isGenuine(groupId, keys);
+  }
+
+  public Bytes toBytes() {
+    BinaryWriter out = new BinaryWriter(512).bytes(groupId);
+    first.writeTo(out);
+    second.writeTo(out);
+    return out.done();
+  }
+
+  public static Equivocation fromBytes(Bytes bytes) {
+    BinaryReader in = new BinaryReader(bytes);
+    return new Equivocation(in.bytes(), SignedVote.readFrom(in), SignedVote.readFrom(in));
+  }
+}

@@ -1,0 +1,53 @@
+package dev.mesh.protocols.pbft.message;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The 3f + 1 replicas of a group, of which f may be faulty in any way.
+ *
+ * @param groupId is part of everything that is signed, so that no signature counts in another group
+ * @param replicas in the order in which they become primary
+ */
+public record ReplicaSet(Bytes groupId, List<PeerId> replicas) {
+  /** A NEW-VIEW grows with the square of the number of replicas, and must fit in one message. */
+  public static final int MAX_REPLICAS = 22;
+
+  public ReplicaSet {
+    replicas = List.copyOf(replicas);
+    checkSize(replicas.size());
+    if (Set.copyOf(replicas).size() != replicas.size()) {
+      throw new IllegalArgumentException(
+          "%s names a replica twice; name each once".formatted(replicas));
+    }
+  }
+
+  /** Throws unless a group can have this many replicas. */
+  public static void checkSize(int size) {
+    if (size < 4 || size % 3 != 1 || size > MAX_REPLICAS) {
+      throw new IllegalArgumentException(
+          "pBFT needs 3f + 1 replicas, not %d; name 4, 7, 10 or more, up to %d"
+              .formatted(size, MAX_REPLICAS));
+    }
+  }
+
+  /** Returns f + 1. At least one of so many replicas is correct. */
+  public int weakQuorum() {
+    return replicas.size() / 3 + 1;
+  }
+
+  /** Returns 2f + 1. Any two quorums share a correct replica. */
+  public int quorum() {
+    return 2 * weakQuorum() - 1;
+  }
+
+  public PeerId primary(long view) {
+    return replicas.get(Math.floorMod(view, replicas.size()));
+  }
+
+  public boolean contains(PeerId peer) {
+    return replicas.contains(peer);
+  }
+}

@@ -1,0 +1,52 @@
+package dev.mesh.protocols.pbft.message;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import java.util.Optional;
+
+/**
+ * A replica's position. Each replica sends it at every tick, and the others answer with what the
+ * sender lacks.
+ *
+ * @param isActive whether the view has begun; false while the replica waits for the NEW-VIEW
+ * @param wantedView greater than {@code view} if the replica wants another primary
+ * @param stable the sequence number of the stable checkpoint
+ * @param committed all batches up to this number are committed
+ * @param recovery present while the replica does not vote because it has lost its disk
+ */
+public record StatusReport(
+    long view,
+    boolean isActive,
+    long wantedView,
+    long stable,
+    long committed,
+    long executed,
+    Optional<Recovering> recovery)
+    implements PbftMessage {
+
+  /**
+   * The needs of a replica that has lost its disk.
+   *
+   * @param nonce asks for a {@link RecoveryAnswer}
+   * @param awaitedCheckpoint the checkpoint that must become stable before the replica votes; 0 if
+   *     unknown
+   */
+  public record Recovering(long nonce, long awaitedCheckpoint) {}
+
+  @Override
+  public void writeTo(BinaryWriter out) {
+    out.i64(view).flag(isActive).i64(wantedView).i64(stable).i64(committed).i64(executed);
+    out.optional(recovery, (it, to) -> to.i64(it.nonce).i64(it.awaitedCheckpoint));
+  }
+
+  static StatusReport readFrom(BinaryReader in) {
+    return new StatusReport(
+        in.i64(),
+        in.flag(),
+        in.i64(),
+        in.i64(),
+        in.i64(),
+        in.i64(),
+        in.optional(from -> new Recovering(from.i64(), from.i64())));
+  }
+}

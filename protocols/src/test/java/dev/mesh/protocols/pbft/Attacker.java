@@ -1,0 +1,286 @@
+package dev.mesh.protocols.pbft;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.Certificate;
+import dev.mesh.protocols.pbft.message.CertifiedBatch;
+import dev.mesh.protocols.pbft.message.Chunk;
+import dev.mesh.protocols.pbft.message.Lane;
+import dev.mesh.protocols.pbft.message.Limits;
+import dev.mesh.protocols.pbft.message.NewView;
+import dev.mesh.protocols.pbft.message.PbftCodec;
+import dev.mesh.protocols.pbft.message.PbftMessage;
+import dev.mesh.protocols.pbft.message.Phase;
+import dev.mesh.protocols.pbft.message.PrePrepare;
+import dev.mesh.protocols.pbft.message.RecoveryAnswer;
+import dev.mesh.protocols.pbft.message.Reply;
+import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.RequestBatch;
+import dev.mesh.protocols.pbft.message.SignedVote;
+import dev.mesh.protocols.pbft.message.StatusReport;
+import dev.mesh.protocols.pbft.message.ViewChange;
+import dev.mesh.protocols.pbft.message.Vote;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * A Byzantine replica. It runs a correct core, decides what that core hears, and sends whatever it
+ * likes in its place. It can sign only with its own key.
+ */
+abstract class Attacker {
+  PbftSimulation world;
+  TestKeys keys;
+
+  /** Gets each message that the correct core wants to send. */
+  abstract void intercept(PeerId to, PbftMessage message);
+
+  boolean hears(PeerId from, PbftMessage message) {
+    return true;
+  }
+
+  final void send(PeerId to, PbftMessage message) {
+    world.sendUnchecked(keys.self(), to, PbftCodec.encode(message));
+  }
+
+  final SignedVote sign(Vote vote) {
+    return vote.sign(world.group.groupId(), keys);
+  }
+
+  /** Never sends anything. */
+  static final class Silent extends Attacker {
+    @Override
+    void intercept(PeerId to, PbftMessage message) {}
+  }
+
+  /** Leaves half of the others in the dark, and censors one client. */
+  static final class Selective extends Attacker {
+    @Override
+    boolean hears(PeerId from, PbftMessage message) {
+      return !(message instanceof Request it
+          && it.lane().client().equals(PbftSimulation.CLIENTS.get(0)));
+    }
+
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      if (world.isOnLeft(to)) {
+        send(to, message);
+      }
+    }
+  }
+
+  /** Delays everything by up to a time-out (the slow primary of Amir et al., Prime, 2008). */
+  static final class Slow extends Attacker {
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      world.events.after(
+          world.random.below(Pbft.TIMEOUT_TICKS * PbftSimulation.TICK_MILLIS),
+          () -> send(to, message));
+    }
+  }
+
+  /**
+   * Tells half of the others that each batch is the null request, and lies to clients. All of its
+   * kind collude.
+   */
+  static final class Equivocator extends Attacker {
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      if (message instanceof Reply it) {
+        send(to, new Reply(it.view() + 1000, it.lane(), it.number(), Bytes.utf8("a lie")));
+      } else if (message instanceof PrePrepare it && world.isOnLeft(to)) {
+        send(to, new PrePrepare(forNull(it.vote()), RequestBatch.NULL));
+        send(to, forNull(it.vote().inPhase(Phase.PREPARE)));
+        send(to, forNull(it.vote().inPhase(Phase.COMMIT)));
+      } else if (message instanceof SignedVote it && world.isOnLeft(to)) {
+        send(to, forNull(it.vote()));
+      } else {
+        send(to, message);
+      }
+    }
+
+    private SignedVote forNull(Vote vote) {
+      return sign(new Vote(vote.phase(), vote.view(), vote.sequence(), RequestBatch.NULL.digest()));
+    }
+  }
+
+  /**
+   * Hides or invents prepared certificates, pads quorums, corrupts chunks, and lies about its
+   * position.
+   */
+  static final class CertificateLiar extends Attacker {
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      Bytes group = world.group.groupId();
+      if (message instanceof ViewChange it) {
+        List<Certificate> invented =
+            it.prepared().stream().map(real -> invent(real, it.view() - 1)).toList();
+        send(to, ViewChange.sign(group, keys, it.view(), it.stable(), invented));
+        send(to, hidingAll(it.view()));
+      } else if (message instanceof NewView it) {
+        send(
+            to,
+            NewView.sign(
+                group,
+                keys,
+                it.view(),
+                Collections.nCopies(world.group.quorum(), hidingAll(it.view()))));
+        send(to, it);
+      } else if (message instanceof CertifiedBatch it) {
+        send(to, new CertifiedBatch(invent(it.certificate(), 0), RequestBatch.NULL));
+      } else if (message instanceof Chunk it) {
+        send(to, new Chunk(it.digest(), Bytes.utf8("corrupt")));
+      } else if (message instanceof RecoveryAnswer it) {
+        long lie = world.random.chance(50) ? 0 : 1_000_000;
+        send(to, new RecoveryAnswer(it.nonce(), lie, lie));
+      } else if (message instanceof StatusReport it) {
+        send(
+            to,
+            new StatusReport(
+                it.view(),
+                it.isActive(),
+                it.view() + 5,
+                it.stable(),
+                it.committed(),
+                1_000_000,
+                it.recovery()));
+      } else {
+        send(to, message);
+      }
+    }
+
+    private ViewChange hidingAll(long view) {
+      return ViewChange.sign(world.group.groupId(), keys, view, Certificate.START, List.of());
+    }
+
+    private Certificate invent(Certificate real, long view) {
+      Vote vote = new Vote(real.vote().phase(), view, real.sequence(), RequestBatch.NULL.digest());
+      return world.random.chance(50)
+          ? new Certificate(vote, real.signatures())
+          : Certificate.of(vote, List.of(sign(vote)));
+    }
+  }
+
+  /**
+   * Replays old messages: as they were, in other views and sequence numbers, and from a group with
+   * the same keys.
+   */
+  static final class Replayer extends Attacker {
+    private final List<PbftMessage> heard = new ArrayList<>(List.of(Certificate.START));
+
+    @Override
+    boolean hears(PeerId from, PbftMessage message) {
+      return heard.add(message);
+    }
+
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      send(to, message);
+      PbftMessage old = world.random.pick(heard);
+      send(to, old);
+      if (message instanceof SignedVote now && old instanceof SignedVote then) {
+        Vote moved =
+            new Vote(
+                then.vote().phase(),
+                now.vote().view(),
+                now.vote().sequence(),
+                then.vote().digest());
+        send(to, new SignedVote(moved, then.signer(), then.signature()));
+        send(to, moved.sign(Bytes.utf8("another group"), new TestKeys(then.signer())));
+      }
+    }
+  }
+
+  /**
+   * One of two correct replicas with the same key, each of which talks to half of the others (Bano
+   * et al., Twins, 2021).
+   */
+  static final class Twin extends Attacker {
+    private final boolean isLeft;
+
+    Twin(boolean isLeft) {
+      this.isLeft = isLeft;
+    }
+
+    @Override
+    boolean hears(PeerId from, PbftMessage message) {
+      return world.isOnLeft(from) == isLeft;
+    }
+
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      if (hears(to, message)) {
+        send(to, message);
+      }
+    }
+  }
+
+  /**
+   * Changes a view or a sequence number by one and signs again, or flips a bit (Winter et al.,
+   * ByzzFuzz, 2023).
+   */
+  static final class Mutator extends Attacker {
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      if (world.random.chance(70)) {
+        send(to, message);
+      } else if (message instanceof PrePrepare it && world.random.chance(80)) {
+        send(to, new PrePrepare(nearby(it.vote()), it.batch()));
+      } else if (message instanceof SignedVote it && world.random.chance(80)) {
+        send(to, nearby(it.vote()));
+      } else if (message instanceof ViewChange it && world.random.chance(80)) {
+        List<Certificate> some =
+            it.prepared().stream().filter(any -> world.random.chance(70)).toList();
+        send(
+            to, ViewChange.sign(world.group.groupId(), keys, nearby(it.view()), it.stable(), some));
+      } else {
+        byte[] bytes = PbftCodec.encode(message).toArray();
+        bytes[world.random.below(bytes.length)] ^= (byte) (1 << world.random.below(Byte.SIZE));
+        world.sendUnchecked(keys.self(), to, Bytes.wrap(bytes));
+      }
+    }
+
+    private SignedVote nearby(Vote vote) {
+      return sign(
+          new Vote(vote.phase(), nearby(vote.view()), nearby(vote.sequence()), vote.digest()));
+    }
+
+    private long nearby(long number) {
+      return number + world.random.between(-1, 1);
+    }
+  }
+
+  /** A correct replica that loses its disk again and again. All invariants hold for it, too. */
+  record Amnesiac(SimulatedReplica replica) {
+    void strike() {
+      replica.loseDisk();
+      replica.start();
+    }
+  }
+
+  /**
+   * A client that sends different requests under one number to single replicas, reuses numbers, and
+   * forges the requests of others (Clement et al., Aardvark, 2009).
+   */
+  record HostileClient(PbftSimulation world) {
+    private static final TestKeys KEYS = new TestKeys(new PeerId("hostile"));
+
+    void strike() {
+      long number = world.events.now() / 200 + world.random.between(-2, 2);
+      int lane = world.random.pick(List.of(-1, 0, 1, 2, Limits.LANES));
+      for (PeerId replica : world.random.sample(world.group.replicas(), 2)) {
+        Request request =
+            Request.sign(world.group.groupId(), KEYS, lane, number, Bytes.utf8("for " + replica));
+        world.invariants.onIssued(request);
+        world.sendUnchecked(KEYS.self(), replica, PbftCodec.encode(request));
+        Request forged =
+            new Request(
+                new Lane(PbftSimulation.CLIENTS.get(0), 0),
+                Long.MAX_VALUE,
+                request.command(),
+                request.signature());
+        world.sendUnchecked(KEYS.self(), replica, PbftCodec.encode(forged));
+      }
+    }
+  }
+}

@@ -1,0 +1,247 @@
+package dev.mesh.protocols.pbft;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.InvalidMessageException;
+import dev.mesh.protocols.pbft.message.Limits;
+import dev.mesh.protocols.pbft.message.PbftCodec;
+import dev.mesh.protocols.pbft.message.PbftMessage;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.protocols.pbft.message.Reply;
+import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.Verifier;
+import dev.mesh.protocols.simulation.EventQueue;
+import dev.mesh.protocols.simulation.Network;
+import dev.mesh.protocols.simulation.SeededRandom;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/**
+ * A group with f faulty replicas, a hostile client, a bad network and crashes. Then the network
+ * heals while the attackers go on, and all calls of correct clients must be answered.
+ */
+final class PbftSimulation {
+  static final Limits LIMITS = new Limits(4, 128);
+  static final int TICK_MILLIS = 50;
+  static final List<PeerId> CLIENTS = List.of(new PeerId("c0"), new PeerId("c1"));
+  private static final int FAULTY_MILLIS = 4_000;
+  private static final int PATIENCE_MILLIS = 600_000;
+
+  final EventQueue events = new EventQueue();
+  final Invariants invariants = new Invariants();
+  final Set<PeerId> liars = new HashSet<>();
+  final SeededRandom random;
+  final ReplicaSet group;
+  private final Verifier verifier;
+  private final Network<PbftMessage> network;
+  private final List<SimulatedReplica> replicas = new ArrayList<>();
+  private final List<Attacker.Amnesiac> amnesiacs = new ArrayList<>();
+  private final Map<PeerId, PbftClient<Integer>> clients = new TreeMap<>();
+  private final Set<PeerId> left = new HashSet<>();
+  private final Set<Integer> unanswered = new HashSet<>();
+  private int calls;
+  private boolean isHealed;
+
+  PbftSimulation(int size, long seed) {
+    random = new SeededRandom(seed);
+    group = TestKeys.group(size);
+    verifier = new Verifier(group, LIMITS, new TestKeys(CLIENTS.get(0)));
+    network = new Network<>(events, random.fork(), this::receive);
+    CLIENTS.forEach(id -> clients.put(id, new PbftClient<>(group, new TestKeys(id), 1)));
+    // The faulty replicas are among the first primaries.
+    List<PeerId> faulty =
+        random.sample(group.replicas().subList(0, group.weakQuorum()), group.weakQuorum() - 1);
+    for (PeerId id : group.replicas()) {
+      if (faulty.contains(id)) {
+        addFaulty(id);
+      } else {
+        addCorrect(id);
+      }
+    }
+  }
+
+  private SimulatedReplica addCorrect(PeerId id) {
+    SimulatedReplica replica = new SimulatedReplica(this, id, Optional.empty());
+    replicas.add(replica);
+    return replica;
+  }
+
+  private void addFaulty(PeerId id) {
+    switch (random.below(9)) {
+      case 0 -> add(id, new Attacker.Silent());
+      case 1 -> add(id, new Attacker.Selective());
+      case 2 -> add(id, new Attacker.Slow());
+      case 3 -> add(id, new Attacker.Equivocator());
+      case 4 -> add(id, new Attacker.CertificateLiar());
+      case 5 -> add(id, new Attacker.Replayer());
+      case 6 -> add(id, new Attacker.Mutator());
+      case 7 -> add(id, new Attacker.Twin(true), new Attacker.Twin(false));
+      default -> amnesiacs.add(new Attacker.Amnesiac(addCorrect(id)));
+    }
+  }
+
+  private void add(PeerId id, Attacker... attackers) {
+    liars.add(id);
+    for (Attacker attacker : attackers) {
+      attacker.world = this;
+      attacker.keys = new TestKeys(id);
+      replicas.add(new SimulatedReplica(this, id, Optional.of(attacker)));
+    }
+  }
+
+  /** Returns a hash of the outcome. */
+  long run() {
+    replicas.forEach(SimulatedReplica::start);
+    drawSides();
+    tickClients();
+    disturb();
+    events.run(FAULTY_MILLIS, () -> false);
+    isHealed = true;
+    heal();
+    int lastCall = calls + 4;
+    demand(
+        "all calls are answered",
+        () -> calls > lastCall && unanswered.stream().allMatch(call -> call > lastCall));
+    long reached = invariants.lastSequence();
+    demand(
+        "all correct replicas catch up and vote",
+        () ->
+            replicas.stream()
+                .allMatch(it -> it.attacker.isPresent() || hasCaughtUp(it.state(), reached)));
+    return invariants.hash() * 31 + events.now();
+  }
+
+  /**
+   * Allows that an amnesiac waits for the next view change, which only another replica wants so
+   * far.
+   */
+  private boolean hasCaughtUp(PbftState state, long sequence) {
+    return state.executed >= sequence
+        && (state.mayVote || (group.weakQuorum() > 2 && state.wantedView > state.view));
+  }
+
+  private void demand(String what, BooleanSupplier condition) {
+    long deadline = events.now() + PATIENCE_MILLIS;
+    while (!condition.getAsBoolean()) {
+      assertTrue(events.now() < deadline, what);
+      events.run(events.now() + TICK_MILLIS, () -> false);
+    }
+  }
+
+  private void disturb() {
+    if (isHealed) {
+      return;
+    }
+    switch (random.below(10)) {
+      case 0 -> random.pick(replicas).crash();
+      case 1 -> restart(replicas);
+      case 2 -> restart(random.sample(replicas, 2));
+      case 3 -> network.setFaults(random.below(40), random.below(10), random.between(1, 150));
+      case 4 -> cutOff(random.sample(group.replicas(), 1 + random.below(group.weakQuorum())));
+      case 5 -> drawSides();
+      case 6 -> amnesiacs.forEach(Attacker.Amnesiac::strike);
+      default -> heal();
+    }
+    events.after(random.below(600), this::disturb);
+  }
+
+  private static void restart(List<SimulatedReplica> some) {
+    some.forEach(SimulatedReplica::crash);
+    some.forEach(SimulatedReplica::start);
+  }
+
+  private void cutOff(List<PeerId> minority) {
+    boolean stillHear = random.chance(30);
+    for (PeerId one : minority) {
+      for (PeerId other : group.replicas()) {
+        network.cut(one, other);
+        if (!stillHear) {
+          network.cut(other, one);
+        }
+      }
+    }
+  }
+
+  private void heal() {
+    network.heal();
+    network.setFaults(0, 0, 10);
+    replicas.forEach(SimulatedReplica::start);
+  }
+
+  /** Divides the participants into the two halves that attackers treat differently. */
+  private void drawSides() {
+    left.clear();
+    left.add(random.pick(CLIENTS));
+    left.addAll(
+        random.sample(group.replicas(), (int) random.between(group.weakQuorum(), group.quorum())));
+  }
+
+  boolean isOnLeft(PeerId participant) {
+    return left.contains(participant);
+  }
+
+  private void tickClients() {
+    clients.forEach(
+        (id, client) -> client.onTick(call -> false).forEach(again -> sendHonestly(id, again)));
+    if (unanswered.size() < 6) {
+      PeerId id = random.pick(CLIENTS);
+      int burst = random.below(200) == 0 ? NormalCase.MIN_PIPELINED_REQUESTS + 4 : 1;
+      IntStream.range(0, burst).forEach(any -> call(id));
+    }
+    if (random.chance(15)) {
+      new Attacker.HostileClient(this).strike();
+    }
+    events.after(TICK_MILLIS, this::tickClients);
+  }
+
+  private void call(PeerId id) {
+    calls++;
+    unanswered.add(calls);
+    PbftEffect.Send send = clients.get(id).propose(Bytes.utf8("call " + calls), calls);
+    invariants.onIssued((Request) send.message());
+    sendHonestly(id, send);
+  }
+
+  /** Sends the message of a correct participant, which must pass all checks. */
+  void sendHonestly(PeerId from, PbftEffect.Send send) {
+    verifier.check(from, send.message());
+    send.to().forEach(to -> network.send(from, to, send.message()));
+  }
+
+  void sendUnchecked(PeerId from, PeerId to, Bytes bytes) {
+    try {
+      PbftMessage message = PbftCodec.decode(bytes);
+      verifier.check(from, message);
+      network.send(from, to, message);
+    } catch (InvalidMessageException e) {
+      // the receiver drops it
+    }
+  }
+
+  private void receive(PeerId from, PeerId to, PbftMessage message) {
+    if (message instanceof Reply reply && clients.containsKey(to)) {
+      clients
+          .get(to)
+          .onReply(from, reply)
+          .ifPresent(
+              answered -> {
+                invariants.onAccepted(reply);
+                unanswered.remove(answered.call());
+              });
+    }
+    for (SimulatedReplica replica : replicas) {
+      if (replica.id.equals(to)) {
+        replica.receive(from, message);
+      }
+    }
+  }
+}

@@ -1,0 +1,361 @@
+package dev.mesh.protocols.pbft;
+
+import static dev.mesh.protocols.pbft.Messages.A;
+import static dev.mesh.protocols.pbft.Messages.B;
+import static dev.mesh.protocols.pbft.Messages.CLIENT;
+import static dev.mesh.protocols.pbft.Messages.GROUP;
+import static dev.mesh.protocols.pbft.Messages.committed;
+import static dev.mesh.protocols.pbft.Messages.newView;
+import static dev.mesh.protocols.pbft.Messages.prePrepare;
+import static dev.mesh.protocols.pbft.Messages.prepared;
+import static dev.mesh.protocols.pbft.Messages.replica;
+import static dev.mesh.protocols.pbft.Messages.request;
+import static dev.mesh.protocols.pbft.Messages.stable;
+import static dev.mesh.protocols.pbft.Messages.viewChange;
+import static dev.mesh.protocols.pbft.Messages.vote;
+import static dev.mesh.protocols.pbft.Messages.wants;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.CertifiedBatch;
+import dev.mesh.protocols.pbft.message.Chunk;
+import dev.mesh.protocols.pbft.message.Equivocation;
+import dev.mesh.protocols.pbft.message.Fetch;
+import dev.mesh.protocols.pbft.message.NewView;
+import dev.mesh.protocols.pbft.message.Phase;
+import dev.mesh.protocols.pbft.message.PrePrepare;
+import dev.mesh.protocols.pbft.message.RecoveryAnswer;
+import dev.mesh.protocols.pbft.message.Reply;
+import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.RequestBatch;
+import dev.mesh.protocols.pbft.message.SignedVote;
+import dev.mesh.protocols.pbft.message.StatusReport;
+import dev.mesh.protocols.pbft.message.ViewChange;
+import dev.mesh.protocols.pbft.message.Vote;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests one rule at a time. */
+class PbftTest {
+  private static final Vote PREPARE = vote(Phase.PREPARE, 0, 1, A);
+  private static final Vote COMMIT = PREPARE.inPhase(Phase.COMMIT);
+
+  private final LoneReplica primary = new LoneReplica(0);
+  private final LoneReplica backup = new LoneReplica(3);
+
+  // ---- the normal case
+
+  @Test
+  void isPreparedAfterTwoFMatchingPreparesFromDifferentBackups() {
+    primary.fromClient(request(0, 1));
+    primary.votesFrom(PREPARE, 1, 1);
+    primary.votesFrom(vote(Phase.PREPARE, 0, 1, B), 2);
+    assertEquals(List.of(), primary.votes(Phase.COMMIT));
+    primary.votesFrom(PREPARE, 3);
+    assertEquals(List.of(COMMIT), primary.votes(Phase.COMMIT));
+  }
+
+  @Test
+  void executesAfterTwoFPlusOneMatchingCommits() {
+    prepare();
+    backup.votesFrom(COMMIT, 0, 0);
+    backup.votesFrom(vote(Phase.COMMIT, 1, 1, A), 1);
+    assertEquals(0, backup.report().executed());
+    backup.votesFrom(COMMIT, 2);
+    assertEquals(1, backup.report().executed());
+  }
+
+  private void prepare() {
+    backup.from(0, prePrepare(0, 1, A));
+    backup.votesFrom(PREPARE, 1);
+  }
+
+  @Test
+  void votesOnlyBetweenTheWatermarks() {
+    backup.from(0, prePrepare(0, 0, A), prePrepare(0, 256, A), prePrepare(0, 257, A));
+    assertEquals(List.of(vote(Phase.PREPARE, 0, 256, A)), backup.votes(Phase.PREPARE));
+  }
+
+  @Test
+  void pipelinesLargeBatchesUpToALimit() {
+    IntStream.range(0, 200).forEach(lane -> primary.fromClient(request(lane, 1)));
+    assertEquals(
+        List.of(1, 32, 32, 32),
+        primary.sent(PrePrepare.class).stream().map(it -> it.batch().requests().size()).toList());
+  }
+
+  @Test
+  void takesRequestsFromAllClientsInTurn() {
+    Request modest =
+        Request.sign(GROUP.groupId(), new TestKeys(new PeerId("modest")), 0, 1, Bytes.EMPTY);
+    primary.fromClient(request(0, 1), request(1, 1), request(2, 1), modest);
+    assertEquals(modest, primary.sent(PrePrepare.class).get(0).batch().requests().get(1));
+  }
+
+  @Test
+  void executesARequestOnceAndRepeatsItsReply() {
+    backup.from(0, committed(1, A), committed(2, A));
+    backup.fromClient(request(0, 1));
+    assertEquals(Collections.nCopies(2, backup.sent(Reply.class).get(0)), backup.sent(Reply.class));
+  }
+
+  @Test
+  void keepsTheProofOfAnEquivocationAndWantsAnotherPrimary() {
+    backup.from(0, prePrepare(0, 1, A), prePrepare(0, 1, B));
+    backup.tick(1);
+    assertEquals(List.of(PREPARE), backup.votes(Phase.PREPARE));
+    assertTrue(Equivocation.fromBytes(backup.accusations.get(0).toBytes()).isProven(CLIENT));
+    assertEquals(1, backup.report().wantedView());
+  }
+
+  // ---- the disk
+
+  @Test
+  void sendsNoVoteBeforeItIsOnDisk() {
+    backup.isDiskHanging = true;
+    prepare();
+    backup.tick(2);
+    backup.from(1, wants(0));
+    assertEquals(List.of(), backup.sent(SignedVote.class));
+  }
+
+  @Test
+  void remembersItsVotesAndCertificatesAfterARestart() {
+    prepare();
+    backup.restart(OptionalLong.empty());
+    backup.from(0, prePrepare(0, 1, B));
+    assertEquals(List.of(PREPARE), backup.votes(Phase.PREPARE));
+    othersWant(1);
+    assertEquals(PREPARE, backup.sent(ViewChange.class).get(0).prepared().get(0).vote());
+  }
+
+  @Test
+  void withALostDiskVotesOnlyAboveItsFormerHighWatermark() {
+    loseDisk(128, 0);
+    backup.from(0, stable(512, A.digest()), prePrepare(0, 640, A), prePrepare(0, 641, B));
+    backup.tick(1);
+    assertEquals(List.of(), backup.sent(SignedVote.class));
+    backup.from(0, stable(640, A.digest()));
+    backup.tick(1);
+    assertEquals(List.of(vote(Phase.PREPARE, 0, 641, B)), backup.votes(Phase.PREPARE));
+  }
+
+  @Test
+  void withALostDiskDoesNotVoteInAViewThatItMayHaveLeft() {
+    loseDisk(0, 1);
+    backup.from(0, stable(512, A.digest()), prePrepare(0, 513, A));
+    backup.tick(1);
+    assertEquals(List.of(), backup.sent(SignedVote.class));
+    othersWant(1);
+    backup.tick(1);
+    assertEquals(1, backup.sent(ViewChange.class).size());
+  }
+
+  @Test
+  void aNewGroupBeginsAlthoughTwoReplicasOnceLostTheirDisks() {
+    backup.restart(OptionalLong.of(7));
+    IntStream.of(0, 1, 2).forEach(other -> backup.from(other, wants(0)));
+    backup.tick(1);
+    assertTrue(backup.report().recovery().isPresent());
+    backup.from(2, backup.report());
+    backup.tick(1);
+    assertTrue(backup.report().recovery().isEmpty());
+  }
+
+  @Test
+  void rationsNullRequestsForARecoveringReplica() {
+    primary.from(
+        1,
+        new StatusReport(
+            0, true, 0, 0, 0, 0, Optional.of(new StatusReport.Recovering(1, Long.MAX_VALUE))));
+    primary.tick(1);
+    IntStream.rangeClosed(1, 50)
+        .forEach(sequence -> primary.from(2, committed(sequence, RequestBatch.NULL)));
+    assertEquals(Pbft.NULL_REQUESTS_PER_TICK, primary.sent(PrePrepare.class).size());
+  }
+
+  private void loseDisk(long highestStable, long highestWantedView) {
+    backup.restart(OptionalLong.of(7));
+    backup.from(0, new RecoveryAnswer(7, 0, 0));
+    backup.from(1, new RecoveryAnswer(7, 0, 0));
+    backup.from(
+        2, new RecoveryAnswer(6, 0, 0), new RecoveryAnswer(7, highestStable, highestWantedView));
+  }
+
+  // ---- checkpoints
+
+  private static Vote executeUpToCheckpoint(LoneReplica replica) {
+    IntStream.rangeClosed(1, 128).forEach(sequence -> replica.from(1, committed(sequence, A)));
+    return replica.votes(Phase.CHECKPOINT).get(0);
+  }
+
+  @Test
+  void collectsGarbageWhenTwoFPlusOneCheckpointsMatch() {
+    prepare();
+    Vote checkpoint = executeUpToCheckpoint(backup);
+    backup.votesFrom(checkpoint, 0, 0);
+    backup.votesFrom(vote(Phase.CHECKPOINT, 0, 128, B), 1);
+    assertEquals(0, backup.report().stable());
+    backup.votesFrom(checkpoint, 2);
+    assertEquals(128, backup.report().stable());
+    assertEquals(Map.of(), backup.core.state.log);
+    assertEquals(2, backup.disk.records.size());
+  }
+
+  @Test
+  void fetchesOnlyTheStateOfTheStableDigestWithItsClientTable() {
+    backup.from(0, stable(128, executeUpToCheckpoint(primary).digest()));
+    backup.tick(2);
+    for (int part = 0; part < 2; part++) {
+      backup.from(1, new Chunk(B.digest(), B.bytes()));
+      primary.from(3, backup.sent(Fetch.class).get(part));
+      backup.from(0, primary.sent(Chunk.class).get(part));
+    }
+    backup.fromClient(request(0, 1));
+    assertEquals(128, backup.report().executed());
+    assertEquals(primary.sent(Reply.class), backup.sent(Reply.class));
+    assertEquals(0, backup.report().wantedView());
+  }
+
+  @Test
+  void limitsItsAnswersToAGreedyReplica() {
+    backup.from(0, committed(1, A));
+    backup.tick(2);
+    IntStream.range(0, 1000).forEach(any -> backup.from(1, wants(0), new Fetch(1, A.digest())));
+    assertEquals(1, backup.sent(CertifiedBatch.class).size());
+    assertEquals(Retransmission.CHUNKS_PER_TICK, backup.sent(Chunk.class).size());
+  }
+
+  // ---- view changes
+
+  private void othersWant(long view) {
+    backup.from(1, wants(view));
+    backup.from(2, wants(view));
+  }
+
+  @Test
+  void theTimerRunsForTheOldestRequestAlthoughOthersAreExecuted() {
+    backup.fromClient(request(0, 1), request(1, 1));
+    backup.tick(Pbft.TIMEOUT_TICKS - 1);
+    backup.from(0, committed(1, B));
+    assertEquals(0, backup.report().wantedView());
+    backup.tick(1);
+    assertEquals(1, backup.report().wantedView());
+  }
+
+  @Test
+  void neitherOtherClientsNorFasterReplicasHoldTheTimerBack() {
+    backup.fromClient(
+        request(0, 1),
+        Request.sign(GROUP.groupId(), new TestKeys(new PeerId("censored")), 0, 1, Bytes.EMPTY));
+    IntStream.of(0, 1)
+        .forEach(
+            other -> backup.from(other, new StatusReport(0, true, 0, 0, 9, 9, Optional.empty())));
+    backup.tick(Pbft.TIMEOUT_TICKS - 1);
+    backup.from(0, committed(1, A));
+    backup.tick(1);
+    assertEquals(1, backup.report().wantedView());
+  }
+
+  @Test
+  void aRequestThatABackupTimesGoesBeforeItsClientsBacklog() {
+    IntStream.range(0, 10).forEach(lane -> primary.fromClient(request(lane, 1)));
+    primary.from(1, request(9, 1), committed(1, A));
+    assertEquals(request(9, 1), primary.sent(PrePrepare.class).get(1).batch().requests().get(1));
+  }
+
+  @Test
+  void theTimeOutDoublesWithEachView() {
+    for (int view = 1; view <= 3; view++) {
+      othersWant(view);
+      backup.tick((Pbft.TIMEOUT_TICKS << view) - 1);
+      assertEquals(view, backup.report().wantedView());
+      backup.tick(1);
+      assertEquals(view + 1, backup.report().wantedView());
+    }
+  }
+
+  @Test
+  void keepsVotingIfItTimesOutAlone() {
+    backup.fromClient(request(0, 1));
+    backup.tick(Pbft.TIMEOUT_TICKS);
+    prepare();
+    assertEquals(List.of(COMMIT), backup.votes(Phase.COMMIT));
+  }
+
+  @Test
+  void joinsAViewChangeThatFPlusOneOthersWant() {
+    backup.from(1, wants(9));
+    assertEquals(0, backup.report().wantedView());
+    backup.from(2, wants(2));
+    assertEquals(List.of(viewChange(3, 2)), backup.sent(ViewChange.class));
+  }
+
+  @Test
+  void doesNotVoteBetweenLeavingAViewAndTheNewView() {
+    backup.from(0, prePrepare(0, 1, A));
+    othersWant(1);
+    backup.restart(OptionalLong.empty());
+    backup.votesFrom(PREPARE, 1, 2);
+    backup.from(1, prePrepare(0, 2, B), prePrepare(1, 3, B));
+    assertEquals(List.of(), backup.sent(SignedVote.class));
+  }
+
+  @Test
+  void acceptsOnlyTheBatchOfTheHighestViewAndNullRequestsInGaps() {
+    backup.from(
+        2,
+        newView(
+            2,
+            viewChange(0, 2, prepared(0, 2, A)),
+            viewChange(1, 2, prepared(1, 2, B)),
+            viewChange(2, 2, prepared(0, 2, A))));
+    backup.restart(OptionalLong.empty());
+    backup.from(
+        2,
+        prePrepare(2, 1, A),
+        prePrepare(2, 2, A),
+        prePrepare(2, 1, RequestBatch.NULL),
+        prePrepare(2, 2, B));
+    assertEquals(
+        List.of(vote(Phase.PREPARE, 2, 1, RequestBatch.NULL), vote(Phase.PREPARE, 2, 2, B)),
+        backup.votes(Phase.PREPARE));
+  }
+
+  @Test
+  void aNewPrimaryPassesOverAViewChangeWhoseBatchIsWithheld() {
+    othersWant(3);
+    backup.from(0, viewChange(0, 3, prepared(0, 2, B)));
+    backup.from(1, viewChange(1, 3, prepared(0, 1, A)));
+    backup.from(2, viewChange(2, 3));
+    assertEquals(List.of(), backup.sent(NewView.class));
+    backup.from(1, new Chunk(A.digest(), A.bytes()));
+    assertEquals(List.of(prePrepare(3, 1, A)), backup.sent(PrePrepare.class));
+  }
+
+  // ---- the client
+
+  @Test
+  void aClientAsksAllAfterATimeOutAndBelievesFPlusOneMatchingReplies() {
+    PbftClient<String> client = new PbftClient<>(GROUP, CLIENT, 1);
+    assertEquals(List.of(replica(0)), client.propose(Bytes.EMPTY, "call").to());
+    assertEquals(List.of(), client.onTick(call -> false));
+    assertEquals(GROUP.replicas(), client.onTick(call -> false).get(0).to());
+    Reply truth = new Reply(1, request(0, 1).lane(), 1, Bytes.utf8("true"));
+    assertEquals(
+        Optional.empty(),
+        client.onReply(replica(0), new Reply(1, truth.lane(), 1, Bytes.utf8("false"))));
+    assertEquals(Optional.empty(), client.onReply(replica(1), truth));
+    assertEquals(Optional.empty(), client.onReply(replica(1), truth));
+    assertEquals(
+        truth.answer(), client.onReply(replica(2), truth.inView(99)).orElseThrow().answer());
+    assertEquals(List.of(replica(1)), client.propose(Bytes.EMPTY, "next").to());
+  }
+}
