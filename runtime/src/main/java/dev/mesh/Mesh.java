@@ -2,6 +2,7 @@ package dev.mesh;
 
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
+import dev.mesh.events.Offence;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.lock.Election;
 import dev.mesh.lock.LockFactory;
@@ -11,6 +12,7 @@ import dev.mesh.lock.Session;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.TypedMemory;
+import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
@@ -19,6 +21,7 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.gossip.aggregation.Aggregate;
+import dev.mesh.statemachine.Consensus;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
@@ -229,6 +232,30 @@ public final class Mesh implements Extension, LockFactory {
     return calls.follow(
         peer.replicatedGroups().join(name, machine, ready()),
         (why, uncertain) -> new IllegalStateException(why + " before '" + name + "' answered"));
+  }
+
+  /**
+   * Joins a group with a protocol of your choice. With {@link Consensus#PBFT}, the stage completes
+   * without waiting for other peers, and calls are answered once 2f + 1 replicas have joined.
+   *
+   * @throws IllegalStateException for pBFT, if this peer has no trust list
+   */
+  public CompletionStage<Replicated> replicate(
+      String name, Supplier<? extends ReplicatedMachine> machine, Consensus protocol) {
+    return switch (protocol) {
+      case RAFT -> replicate(name, machine);
+      case PBFT ->
+          peer.pbft()
+              .orElseThrow(() -> new IllegalStateException(PbftSettings.MISSING))
+              .replicate(name, machine.get());
+    };
+  }
+
+  /**
+   * Returns the offences that this peer has seen, and those that gossip has brought, newest first.
+   */
+  public List<Offence.Sighting> evidence() {
+    return peer.evidence().all();
   }
 
   /**

@@ -51,6 +51,8 @@ class LayersTest {
           .definedBy("dev.mesh.memory..")
           .layer("locks")
           .definedBy("dev.mesh.lock..")
+          .layer("pbft")
+          .definedBy("dev.mesh.pbft..")
           .layer("state machines")
           .definedBy("dev.mesh.statemachine..")
           .layer("groups")
@@ -68,6 +70,7 @@ class LayersTest {
           .whereLayer("persistence")
           .mayOnlyBeAccessedByLayers(
               "groups",
+              "pbft",
               "decisions",
               "tasks",
               "memory",
@@ -79,7 +82,9 @@ class LayersTest {
           .whereLayer("memory")
           .mayOnlyBeAccessedByLayers("tasks", "peer", "node", "http")
           .whereLayer("state machines")
-          .mayOnlyBeAccessedByLayers("decisions", "locks", "peer", "node", "command line")
+          .mayOnlyBeAccessedByLayers("pbft", "decisions", "locks", "peer", "node", "command line")
+          .whereLayer("pbft")
+          .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "command line")
           .whereLayer("locks")
           .mayOnlyBeAccessedByLayers("tasks", "memory", "peer", "node", "http", "command line")
           .whereLayer("decisions")

@@ -8,11 +8,15 @@ import com.typesafe.config.ConfigRenderOptions;
 import dev.mesh.Mesh;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.pbft.link.SigningKey;
+import dev.mesh.pbft.link.TrustList;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,6 +36,7 @@ public final class MeshCluster {
   private final Path folder;
   private final ProxyNetwork network;
   private final List<TestPeer> peers;
+  private final List<Config> peerSettings = new ArrayList<>();
 
   /** The peers that this object has killed or frozen. */
   private final Set<Integer> stopped = new HashSet<>();
@@ -63,8 +68,12 @@ public final class MeshCluster {
     own.put("mesh.http.port", http);
     own.put("mesh.data-dir", folder.resolve(name).toString());
     own.put("mesh.tasks.execution-log", executions.toString());
+    if (wanted.pbft()) {
+      own.put("mesh.pbft.trust-list", addToTrustList(name, index).toString());
+    }
     Config settings =
         ConfigFactory.parseMap(own).withFallback(network.settings(index)).withFallback(common);
+    peerSettings.add(settings);
     if (wanted.mode() == MeshTest.Mode.ONE_JVM) {
       return new InJvmPeer(settings, unplugged -> network.setUnplugged(index, unplugged));
     }
@@ -83,6 +92,29 @@ public final class MeshCluster {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private Path addToTrustList(String name, int index) {
+    String line =
+        TrustList.line(
+            name, network.pbftAddress(index), SigningKey.in(folder.resolve(name)).publicKey());
+    try {
+      return Files.write(
+          folder.resolve("trust-list"),
+          List.of(line),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Returns the settings in which a peer differs from the defaults, such as its {@code
+   * mesh.data-dir}.
+   */
+  public Config settings(int index) {
+    return peerSettings.get(index);
   }
 
   public List<TestPeer> peers() {
@@ -182,7 +214,10 @@ public final class MeshCluster {
         && groups
             .body()
             .valueStream()
-            .allMatch(group -> ids.contains(group.path("leader").asText()))
+            .allMatch(
+                group ->
+                    ids.contains(group.path("leader").asText())
+                        || group.path("hasQuorum").asBoolean())
         && client.health().equals(Optional.of("ok"));
   }
 

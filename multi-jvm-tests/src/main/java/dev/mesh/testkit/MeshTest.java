@@ -36,6 +36,9 @@ public @interface MeshTest {
 
   Mode mode() default Mode.PROCESSES;
 
+  /** Whether the peers are the replicas of a trust list for pBFT. There must be 4 or 7. */
+  boolean pbft() default false;
+
   /** The code that runs at every peer. */
   Class<? extends MeshApplication>[] application() default {};
 

@@ -38,7 +38,7 @@ public final class ProxyNetwork implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
 
   /** A peer's own address, the address of its proxy, and the ports at both. */
-  private record Host(String own, String proxy, int remotingPort, int linkPort) {}
+  private record Host(String own, String proxy, int remotingPort, int linkPort, int pbftPort) {}
 
   private record Link(int from, int to) {}
 
@@ -56,12 +56,13 @@ public final class ProxyNetwork implements AutoCloseable {
     for (int n = 1; n <= peers; n++) {
       hosts.add(
           hasProxies
-              ? new Host("127.0.2." + n, "127.0.3." + n, Ports.free(), Ports.free())
-              : new Host("127.0.0.1", "127.0.0.1", Ports.free(), Ports.free()));
+              ? new Host("127.0.2." + n, "127.0.3." + n, Ports.free(), Ports.free(), Ports.free())
+              : new Host("127.0.0.1", "127.0.0.1", Ports.free(), Ports.free(), Ports.free()));
     }
     for (int peer = 0; hasProxies && peer < peers; peer++) {
       listen(peer, hosts.get(peer).remotingPort());
       listen(peer, hosts.get(peer).linkPort());
+      listen(peer, hosts.get(peer).pbftPort());
     }
   }
 
@@ -84,12 +85,25 @@ public final class ProxyNetwork implements AutoCloseable {
     Host host = hosts.get(peer);
     return ConfigFactory.parseMap(
         Map.of(
-            "pekko.remote.artery.canonical.hostname", host.proxy(),
-            "pekko.remote.artery.canonical.port", host.remotingPort(),
-            "pekko.remote.artery.bind.hostname", host.own(),
-            "pekko.remote.artery.advanced.tcp.outbound-client-hostname", host.own(),
-            "mesh.replication.link-port", host.linkPort(),
-            "mesh.seeds", addresses()));
+            "pekko.remote.artery.canonical.hostname",
+            host.proxy(),
+            "pekko.remote.artery.canonical.port",
+            host.remotingPort(),
+            "pekko.remote.artery.bind.hostname",
+            host.own(),
+            "pekko.remote.artery.advanced.tcp.outbound-client-hostname",
+            host.own(),
+            "mesh.replication.link-port",
+            host.linkPort(),
+            "mesh.pbft.bind-host",
+            host.own(),
+            "mesh.seeds",
+            addresses()));
+  }
+
+  /** Returns a peer's address for the trust list of pBFT. */
+  String pbftAddress(int peer) {
+    return hosts.get(peer).proxy() + ":" + hosts.get(peer).pbftPort();
   }
 
   /** Cuts the link between two peers, in both directions. */

@@ -3,6 +3,7 @@ package dev.mesh.cli;
 import dev.mesh.cli.bench.BenchGossipCommand;
 import dev.mesh.cli.bench.BenchJournalCommand;
 import dev.mesh.cli.bench.BenchLocksCommand;
+import dev.mesh.cli.bench.BenchPbftCommand;
 import dev.mesh.cli.bench.BenchRaftCommand;
 import dev.mesh.cli.bench.BenchRestartCommand;
 import dev.mesh.cli.bench.BenchTasksCommand;
@@ -16,10 +17,11 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     description = "Measure a part of the mesh on this machine.",
-    synopsisSubcommandLabel = "(journal | raft | tasks | locks | restart | gossip)",
+    synopsisSubcommandLabel = "(journal | raft | pbft | tasks | locks | restart | gossip)",
     subcommands = {
       BenchJournalCommand.class,
       BenchRaftCommand.class,
+      BenchPbftCommand.class,
       BenchTasksCommand.class,
       BenchLocksCommand.class,
       BenchRestartCommand.class,
@@ -32,6 +34,7 @@ final class BenchCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "name a benchmark: journal, raft, tasks, locks, restart or gossip");
+        spec.commandLine(),
+        "name a benchmark: journal, raft, pbft, tasks, locks, restart or gossip");
   }
 }

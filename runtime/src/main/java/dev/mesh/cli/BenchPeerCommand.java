@@ -12,6 +12,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.protocols.raft.Role;
+import dev.mesh.statemachine.Consensus;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.task.Task;
 import java.io.IOException;
@@ -34,7 +35,10 @@ import picocli.CommandLine.Option;
  */
 @Command(name = "peer", hidden = true, description = "A peer for mesh bench.")
 final class BenchPeerCommand extends UpCommand {
-  private static final String GROUP = "bench";
+  private static final String GROUP = BenchCounter.GROUP;
+
+  @Option(names = "--protocol", description = "The protocol of the counter.")
+  private Consensus protocol = Consensus.RAFT;
 
   @Option(
       names = "--ports",
@@ -67,8 +71,8 @@ final class BenchPeerCommand extends UpCommand {
     Mesh mesh = node.mesh().orElseThrow();
     Store store = StoreExtension.get(mesh.system()).store();
     mesh.ready()
-        .thenCompose(ready -> ready.replicate(GROUP, BenchCounter::new))
-        .whenComplete(
+        .thenCompose(ready -> ready.replicate(GROUP, BenchCounter::new, protocol))
+        .whenCompleteAsync(
             (counter, failure) -> {
               if (failure == null) {
                 writePort(

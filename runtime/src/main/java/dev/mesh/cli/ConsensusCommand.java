@@ -5,7 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.Urls;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -17,7 +19,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "consensus",
     mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "(transfer | add | remove)",
+    synopsisSubcommandLabel = "(transfer | add | remove | evidence)",
     description = {
       "Change the members or the leader of a replication group. 'mesh status' shows the groups.",
       "The mesh keeps moving replicas and leaders to where its hash ring assigns them, so it will"
@@ -32,7 +34,8 @@ final class ConsensusCommand implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "name an action: transfer, add or remove");
+    throw new ParameterException(
+        spec.commandLine(), "name an action: transfer, add, remove or evidence");
   }
 
   @Command(
@@ -66,6 +69,19 @@ final class ConsensusCommand implements Runnable {
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
       @Parameters(paramLabel = "PEER", description = PEER) String peer) {
     return change(mesh, group, "members", "remove", peer);
+  }
+
+  @Command(
+      name = "evidence",
+      mixinStandardHelpOptions = true,
+      description = "List the peers that were caught lying. --json includes the proofs.")
+  void evidence(@Mixin ClientOptions mesh) {
+    JsonNode all = mesh.client().get("/v1/consensus/evidence");
+    String[] columns = {"time", "accused", "kind", "witness", "verified", "detail"};
+    Table table = new Table(columns);
+    all.forEach(it -> table.row(Stream.of(columns).map(name -> it.path(name).asText()).toArray()));
+    mesh.print(
+        all, all.isEmpty() ? "no evidence against any peer" : String.join("\n", table.lines()));
   }
 
   private static int change(

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -57,7 +58,8 @@ final class StatusCommand implements Callable<Integer> {
       console.print(status);
     } else {
       print(status, console);
-      print(groups, console);
+      print(groups, "raft", List.of("leader", "term", "commit", "applied", "lag"), console);
+      print(groups, "pbft", List.of("primary", "view", "commit", "applied", "tolerates"), console);
     }
     return EXIT_CODES.getOrDefault(diagnosis.path("verdict").asText(), ExitCode.NO_QUORUM);
   }
@@ -108,30 +110,37 @@ final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  private static void print(JsonNode groups, Console console) {
+  private static void print(JsonNode all, String protocol, List<String> fields, Console console) {
+    List<JsonNode> groups =
+        all.valueStream().filter(it -> it.path("protocol").asText().equals(protocol)).toList();
     if (groups.isEmpty()) {
       return;
     }
-    Table table = new Table("group", "leader", "term", "commit", "applied", "lag", "others");
+    Table table = new Table(cells("group", fields.stream(), "others"));
     for (JsonNode group : groups) {
+      String name = group.path("name").asText(group.path("group").asText());
       table.row(
-          group.path("name").asText(group.path("group").asText()),
-          TaskText.orDash(group.path("leader")),
-          TaskText.orDash(group.path("term")),
-          TaskText.orDash(group.path("commit")),
-          TaskText.orDash(group.path("applied")),
-          TaskText.orDash(group.path("lag")),
-          others(group));
+          (Object[])
+              cells(
+                  name,
+                  fields.stream().map(field -> TaskText.orDash(group.path(field))),
+                  others(group)));
     }
     console.print("");
     table.lines().forEach(console::print);
   }
 
-  /** Lists the members other than the leader, each with what is unusual about it. */
+  private static String[] cells(String first, Stream<String> middle, String last) {
+    return Stream.of(Stream.of(first), middle, Stream.of(last))
+        .flatMap(it -> it)
+        .toArray(String[]::new);
+  }
+
+  /** Lists the members other than the leader or primary, each with what is unusual about it. */
   private static String others(JsonNode group) {
     List<String> others = new ArrayList<>();
     for (JsonNode member : group.path("members")) {
-      if (!member.path("id").equals(group.path("leader"))) {
+      if (!member.path("id").equals(group.path(group.has("primary") ? "primary" : "leader"))) {
         String role = member.path("voter").asBoolean() ? "" : " learner";
         String silence = member.path("reachable").asBoolean() ? "" : " silent";
         String damage = member.path("role").asText().equals("unreadable") ? " unreadable" : "";

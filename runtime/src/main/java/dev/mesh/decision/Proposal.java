@@ -13,10 +13,11 @@ import java.util.Set;
  * DecisionException} for an invalid value.
  *
  * @param id makes it safe to propose again; the mesh chooses one if it is empty, and always for
- *     gossip
+ *     gossip and pBFT
  * @param type selects the validator, and the handler of the approved decision
  * @param body any text, usually JSON
- * @param voters the ids of peers or the names of agents; empty for all registered peers
+ * @param voters the ids of peers or the names of agents; empty for all registered peers, or all
+ *     replicas of pBFT
  * @param threshold the share of the voters that must approve
  * @param deadline empty for {@link #DEFAULT_DURATION} after the proposal
  */
@@ -42,10 +43,9 @@ public record Proposal(
       throw DecisionException.invalid(
           "the threshold %s is out of range; give more than 0 and at most 1".formatted(threshold));
     }
-    if (id.isPresent()
-        && (protocol == Protocol.GOSSIP || Protocol.of(id.get()) == Protocol.GOSSIP)) {
+    if (id.isPresent() && (protocol != Protocol.RAFT || Protocol.of(id.get()) != Protocol.RAFT)) {
       throw DecisionException.invalid(
-          "the mesh chooses the ids for gossip, and reserves the prefix 'gossip-'; leave out the id '%s'"
+          "the mesh chooses the ids for gossip and pBFT, and reserves the prefixes 'gossip-' and 'pbft-'; leave out the id '%s'"
               .formatted(id.get()));
     }
   }

@@ -1,5 +1,6 @@
 package dev.mesh.decision;
 
+import dev.mesh.protocols.decision.ByzantineDecisionTable;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -9,6 +10,12 @@ public enum Protocol {
    * A Raft group orders the votes. It needs a majority, and the outcome is the same at every peer.
    */
   RAFT(Duration.ofDays(30)),
+
+  /**
+   * A pBFT group orders the votes, and each voter signs its own. The outcome is the same at all
+   * correct peers, even if f of the 3f + 1 replicas lie. Voters are names from the trust list.
+   */
+  PBFT(Duration.ofDays(30)),
 
   /**
    * Votes spread as rumours, and each peer counts them. This needs neither a leader nor a majority.
@@ -34,6 +41,9 @@ public enum Protocol {
 
   /** Returns the protocol of the decision with this id. */
   public static Protocol of(String id) {
+    if (id.startsWith(ByzantineDecisionTable.ID_PREFIX)) {
+      return PBFT;
+    }
     return id.startsWith(GOSSIP_PREFIX) ? GOSSIP : RAFT;
   }
 

@@ -10,6 +10,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.PbftJson;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -38,6 +39,10 @@ final class ConsensusRoutes extends AllDirectives {
     return concat(
         pathEnd(() -> get(this::list)),
         path(
+            "evidence",
+            () ->
+                get(() -> complete(JsonResponses.json(200, PbftJson.write(groups().evidence()))))),
+        path(
             PathMatchers.segment().slash("members"),
             group -> post(() -> extractRequest(request -> change(request, changeMembers(group))))),
         path(
@@ -47,7 +52,7 @@ final class ConsensusRoutes extends AllDirectives {
 
   private Route list() {
     return completeWithFuture(
-        JsonResponses.of(() -> groups().groups().thenApply(ConsensusRoutes::write)));
+        JsonResponses.of(() -> groups().groups().thenApply(raft -> write(raft, groups()))));
   }
 
   private Route change(
@@ -91,9 +96,11 @@ final class ConsensusRoutes extends AllDirectives {
     return mesh.consensus().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 
-  private static HttpResponse write(List<ConsensusApi.Group> groups) {
+  private static HttpResponse write(List<ConsensusApi.Group> groups, ConsensusApi api) {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     groups.forEach(group -> json.add(write(group)));
+    api.pbftGroups()
+        .forEach((name, status) -> json.add(PbftJson.write(name, status, api.knownFaulty())));
     return JsonResponses.json(200, json);
   }
 

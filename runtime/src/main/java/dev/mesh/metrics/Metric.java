@@ -47,6 +47,16 @@ public enum Metric {
       "mesh_leader_changes_total",
       "How often a group of this peer got a new leader, or its leader a new term."),
 
+  BYZANTINE_TOLERANCE(
+      "consensus.byzantineTolerance",
+      "mesh_pbft_tolerated_faults",
+      "Further faulty replicas that this peer's weakest pBFT group tolerates now."),
+  VIEW_CHANGES(
+      "consensus.viewChanges",
+      "mesh_pbft_view_changes_total",
+      "Sum of the views of this peer's pBFT groups."),
+  PRIMARIES(
+      "consensus.primaryOf", "mesh_pbft_primary_groups", "pBFT groups whose primary is this peer."),
   PEERS("load.peers", "mesh_peers_up", "Peers that are up."),
   SLOTS("load.slots", "mesh_slots", "Tasks that all peers together can run at once."),
   RUNNING("load.running", "mesh_tasks_running", "Tasks that run at all peers."),

@@ -161,7 +161,11 @@ final class NodeApi implements MeshApi {
 
   @Override
   public Optional<ConsensusApi> consensus() {
-    return node.lifecycle().flatMap(PeerLifecycle::operatorServices).map(NodeConsensus::new);
+    return node.lifecycle()
+        .flatMap(PeerLifecycle::operatorServices)
+        .flatMap(
+            services ->
+                node.mesh().map(mesh -> new NodeConsensus(services, PbftOverview.of(mesh))));
   }
 
   @Override
@@ -176,6 +180,7 @@ final class NodeApi implements MeshApi {
                             services
                                 .healthCheck()
                                 .diagnose()
+                                .thenApply(PbftOverview.of(mesh)::addTo)
                                 .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups)));
   }
 

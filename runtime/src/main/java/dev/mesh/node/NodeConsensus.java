@@ -1,5 +1,6 @@
 package dev.mesh.node;
 
+import dev.mesh.events.Offence;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.groups.calls.GroupChangeException;
@@ -13,10 +14,12 @@ import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.ForgetImpact;
+import dev.mesh.protocols.pbft.PbftStatus;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -35,7 +38,10 @@ final class NodeConsensus implements ConsensusApi {
   private final GroupOperations operations;
   private final MajorityRecovery majorityRecovery;
 
-  NodeConsensus(OperatorServices services) {
+  private final PbftOverview pbft;
+
+  NodeConsensus(OperatorServices services, PbftOverview pbft) {
+    this.pbft = pbft;
     this.operations = services.groups();
     this.majorityRecovery = services.majorityRecovery();
   }
@@ -45,6 +51,21 @@ final class NodeConsensus implements ConsensusApi {
     return operations
         .overview()
         .thenApply(groups -> groups.stream().map(NodeConsensus::group).toList());
+  }
+
+  @Override
+  public SortedMap<String, PbftStatus> pbftGroups() {
+    return pbft.running();
+  }
+
+  @Override
+  public Set<PeerId> knownFaulty() {
+    return pbft.evidence().knownFaulty();
+  }
+
+  @Override
+  public List<Offence.Sighting> evidence() {
+    return pbft.evidence().all();
   }
 
   private static Group group(GroupOverview group) {

@@ -2,6 +2,7 @@ package dev.mesh.node;
 
 import dev.mesh.Mesh;
 import dev.mesh.metrics.Metric;
+import dev.mesh.pbft.PbftGroup;
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireTraffic;
@@ -53,8 +54,21 @@ final class NodeMetrics {
     put(Metric.FAILED, attempts.failed());
     put(Metric.BUSY, attempts.busyNanos() / NANOS_PER_MILLI);
     addLoad(mesh.state());
+    add(PbftOverview.of(mesh));
     addDecisions(mesh.decisions().localCopies().stream().filter(it -> !it.isOpen()).toList());
     addMailboxes((ExtendedActorSystem) mesh.system().classicSystem());
+  }
+
+  private void add(PbftOverview pbft) {
+    pbft.tolerance()
+        .ifPresent(
+            faults -> {
+              put(Metric.BYZANTINE_TOLERANCE, Math.max(0, faults));
+              put(
+                  Metric.VIEW_CHANGES,
+                  pbft.running().values().stream().mapToLong(it -> it.own().view()).sum());
+              put(Metric.PRIMARIES, pbft.groups().stream().filter(PbftGroup::isPrimary).count());
+            });
   }
 
   private void addDecisions(List<Decision> ended) {

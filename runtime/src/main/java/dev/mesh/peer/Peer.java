@@ -6,6 +6,8 @@ import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.ExpiryKeeper;
 import dev.mesh.memory.service.MemoryService;
+import dev.mesh.pbft.PbftService;
+import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.state.PeerState;
@@ -58,6 +60,8 @@ public final class Peer implements Extension {
   private final ReplicatedGroups replicatedGroups;
   private final LockService locks;
   private final DecisionService decisions;
+  private final EvidenceLog evidence;
+  private final Optional<PbftService> pbft;
 
   private Peer(ActorSystem<?> system) {
     this.calls = OpenCalls.get(system);
@@ -69,6 +73,11 @@ public final class Peer implements Extension {
     PeerUpdates updates = new PeerUpdates(self, incarnation, store::diskFullReason);
     this.state = updates.state();
     this.events = eventsOf(system);
+    this.evidence = new EvidenceLog(store, state, gossip, calls);
+    this.pbft =
+        PbftSettings.of(system.settings().config())
+            .map(it -> new PbftService(system, it, store, incarnation, evidence::record));
+    pbft.ifPresent(it -> evidence.checkProofsWith(it.keys()));
     ReplicatedLogExtension logs = ReplicatedLogExtension.get(system);
     this.replicatedGroups =
         new ReplicatedGroups(system, settings.replication().groupTimeout(), state::group);
@@ -85,12 +94,19 @@ public final class Peer implements Extension {
                 serviceGroup(system, DecisionService.GROUP),
                 gossip,
                 settings.protocols().gossipInterval(),
-                store));
+                store,
+                pbft));
     this.guardian =
         system.systemActorOf(
             PeerGuardian.create(
                 new PeerGuardian.Environment(
-                    settings, store, memory, locks, updates, events, gossip, lifecycle)),
+                    settings,
+                    store,
+                    new TaskService.Services(memory, locks, evidence),
+                    updates,
+                    events,
+                    gossip,
+                    lifecycle)),
             PeerRefs.guardian(incarnation),
             Props.empty());
     retireAtShutdown(CoordinatedShutdown.get(system));
@@ -186,6 +202,15 @@ public final class Peer implements Extension {
 
   public DecisionService decisions() {
     return decisions;
+  }
+
+  /** Returns this peer's part in pBFT; empty without a trust list. */
+  public Optional<PbftService> pbft() {
+    return pbft;
+  }
+
+  public EvidenceLog evidence() {
+    return evidence;
   }
 
   public ReplicatedGroups replicatedGroups() {

@@ -3,8 +3,6 @@ package dev.mesh.peer;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
-import dev.mesh.lock.service.LockService;
-import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.ClusterMembership;
 import dev.mesh.peer.protocols.DiscoveryActor;
 import dev.mesh.peer.protocols.GossipHub;
@@ -97,8 +95,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   record Environment(
       MeshSettings settings,
       Store store,
-      MemoryService memory,
-      LockService sessions,
+      TaskService.Services services,
       PeerUpdates updates,
       MeshEvents events,
       GossipHub gossip,
@@ -149,6 +146,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
             new PeerRefs(context.getSystem()),
             ClusterMembership.hostPort(cluster.selfMember().address()));
     this.protocols = new ProtocolActors(context, peer);
+    environment.services().evidence().reportTo(protocols.recorder());
     this.condition = new ConditionPublisher(peer);
     this.members = new ClusterMembership(context.getSystem(), peer, state::reachable);
     // Other peers answer a greeting with messages, so all receivers must exist before discovery.
@@ -257,8 +255,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         new TaskService(
             getContext().getSystem(),
             settings,
-            environment.memory(),
-            environment.sessions(),
+            environment.services(),
             peer,
             this::workerLiveness,
             protocols.recorder());

@@ -26,6 +26,7 @@ import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
 import dev.mesh.task.schedule.ScheduleKind;
@@ -39,6 +40,7 @@ import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.Resources;
 import dev.mesh.task.service.TaskNode;
 import dev.mesh.task.service.TaskSettings;
+import dev.mesh.task.service.VerifiedTask;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -61,10 +63,14 @@ final class TaskService {
    */
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
 
+  /** The other services of the peer that tasks use. */
+  record Services(MemoryService memory, LockService sessions, EvidenceLog evidence) {}
+
   private final ActorSystem<?> system;
   private final MeshSettings settings;
   private final MemoryService memory;
   private final LockService sessions;
+  private final EvidenceLog evidence;
   private final PeerContext peer;
   private final ReputationRecorder recorder;
   private final ServiceMessages messages = new ServiceMessages();
@@ -83,15 +89,15 @@ final class TaskService {
   TaskService(
       ActorSystem<?> system,
       MeshSettings settings,
-      MemoryService memory,
-      LockService sessions,
+      Services services,
       PeerContext peer,
       Supplier<WorkerLiveness> present,
       ReputationRecorder recorder) {
     this.system = system;
     this.settings = settings;
-    this.memory = memory;
-    this.sessions = sessions;
+    this.memory = services.memory();
+    this.sessions = services.sessions();
+    this.evidence = services.evidence();
     this.peer = peer;
     this.recorder = recorder;
     TaskSettings tasks = settings.tasks();
@@ -163,6 +169,7 @@ final class TaskService {
     Tasks tasks = new MeshTasks(mesh, node, handlers, OpenCalls.get(system), settings.tasks());
     Schedules schedules = new Schedules(tasks, memory.namespace(Schedules.NAMESPACE));
     tasks.handle(ScheduleKind.NAME, new ScheduleKind(tasks, schedules));
+    tasks.handle(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
     if (!settings.tasks().notifications().hosts().isEmpty()) {
       tasks.handle(
           Notification.KIND,

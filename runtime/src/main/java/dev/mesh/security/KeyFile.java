@@ -8,7 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.*;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.Signature;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -80,7 +83,8 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
         Optional.of(factory.generatePrivate(new PKCS8EncodedKeySpec(keys.get(0)))), chain);
   }
 
-  private static List<byte[]> blocks(String pem, String type) {
+  /** Returns the contents of all PEM blocks of a type. */
+  public static List<byte[]> blocks(String pem, String type) {
     return BLOCK
         .matcher(pem)
         .results()
@@ -167,7 +171,8 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
     return pem.toString();
   }
 
-  private static String block(String type, byte[] content) {
+  /** Returns a PEM block. */
+  public static String block(String type, byte[] content) {
     String lines = Base64.getMimeEncoder(PEM_COLUMNS, new byte[] {'\n'}).encodeToString(content);
     return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(type, lines, type);
   }

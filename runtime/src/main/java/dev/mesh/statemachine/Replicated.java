@@ -1,7 +1,6 @@
 package dev.mesh.statemachine;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import io.netty.channel.EventLoopGroup;
 import java.util.Optional;
@@ -18,16 +17,13 @@ import java.util.concurrent.CompletionStage;
 public interface Replicated {
   String name();
 
-  /** Returns the group's number in this mesh, as {@code mesh status} shows it. */
-  GroupId group();
-
   /**
    * Applies a command to the machine. The stage completes with the machine's answer once the
    * command is on disk at a majority of the replicas. The command is applied at most once. If the
    * stage fails with {@code OUTCOME_UNKNOWN}, for example because the leader died, the command may
    * have been applied.
    *
-   * @param command at most 256 KiB long
+   * @param command at most 256 KiB long; with pBFT, less than 128 KiB
    */
   CompletionStage<Bytes> propose(Bytes command);
 

@@ -37,6 +37,7 @@ public record Task(
     int retries) {
 
   public static final int MAX_CAPABILITIES = 20;
+  public static final int MAX_AVOIDED = 20;
   public static final int MAX_AFTER = 100;
   public static final int MAX_RETRIES = 100;
   public static final int MAX_PRIORITY = 100;
@@ -72,9 +73,16 @@ public record Task(
    * @param capabilities the capabilities that the task needs, at most {@value #MAX_CAPABILITIES}; a
    *     peer can run the task if it offers at least 70 % of them
    * @param placement how the mesh chooses that peer
+   * @param avoided the ids of peers that must not run the task, at most {@value #MAX_AVOIDED}
+   * @param agreement present if several peers must agree on the result
    */
-  public record PeerChoice(List<String> capabilities, Placement placement) {
-    private static final PeerChoice ANY = new PeerChoice(List.of(), Placement.AUCTION);
+  public record PeerChoice(
+      List<String> capabilities,
+      Placement placement,
+      List<String> avoided,
+      Optional<Agreement> agreement) {
+    private static final PeerChoice ANY =
+        new PeerChoice(List.of(), Placement.AUCTION, List.of(), Optional.empty());
 
     /**
      * Checks every part.
@@ -89,6 +97,9 @@ public record Task(
                 .formatted(capabilities.size(), MAX_CAPABILITIES));
       }
       capabilities.forEach(name -> checkName("capability", name));
+      avoided = List.copyOf(avoided);
+      checkRange("the number of avoided peers", avoided.size(), 0, MAX_AVOIDED);
+      avoided.forEach(id -> checkName("peer", id));
     }
   }
 
@@ -221,6 +232,7 @@ public record Task(
     if (relations.notifyUrl().isPresent()) {
       checkId(id + NOTIFY_SUFFIX);
     }
+    peer.agreement().ifPresent(it -> checkId(id + Agreement.LONGEST_RUN_SUFFIX));
   }
 
   /** Returns a task of a kind, with a random id, no payload and no retries. */
@@ -264,12 +276,26 @@ public record Task(
 
   /** Sets the capabilities that the task needs, see {@link PeerChoice}. */
   public Task capabilities(Collection<String> names) {
-    return peer(new PeerChoice(List.copyOf(names), peer.placement()));
+    return peer(
+        new PeerChoice(List.copyOf(names), peer.placement(), peer.avoided(), peer.agreement()));
   }
 
   /** Sets how the mesh chooses the peer that runs the task. */
   public Task placement(Placement value) {
-    return peer(new PeerChoice(peer.capabilities(), value));
+    return peer(new PeerChoice(peer.capabilities(), value, peer.avoided(), peer.agreement()));
+  }
+
+  /**
+   * Lets {@code of} different peers run the task, and accepts a result that {@code matching} of
+   * them return.
+   */
+  public Task agree(int of, int matching) {
+    return peer(
+        new PeerChoice(
+            peer.capabilities(),
+            peer.placement(),
+            peer.avoided(),
+            Optional.of(new Agreement(of, matching))));
   }
 
   private Task peer(PeerChoice value) {

@@ -1,12 +1,17 @@
 package dev.mesh.http;
 
+import dev.mesh.events.Offence;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.memory.Change;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.PbftStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +47,21 @@ final class FakeConsensus implements ConsensusApi {
                 Optional.empty(),
                 UNKNOWN,
                 new Progress(UNKNOWN, UNKNOWN, UNKNOWN))));
+  }
+
+  @Override
+  public SortedMap<String, PbftStatus> pbftGroups() {
+    return new TreeMap<>();
+  }
+
+  @Override
+  public Set<PeerId> knownFaulty() {
+    return Set.of();
+  }
+
+  @Override
+  public List<Offence.Sighting> evidence() {
+    return List.of();
   }
 
   private static OptionalLong at(long index) {

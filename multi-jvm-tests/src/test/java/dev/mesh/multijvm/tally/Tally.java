@@ -17,7 +17,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.statemachine.Replicated;
 import java.io.File;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -112,7 +111,7 @@ final class Tally {
   }
 
   private String voters() {
-    return Optional.ofNullable(mesh.state().groups().get(tally.group())).stream()
+    return mesh.state().directory().groupNamed(tally.name()).flatMap(mesh.state()::group).stream()
         .flatMap(status -> status.members().voters().stream())
         .map(PeerId::value)
         .collect(Collectors.joining(" "));

@@ -25,7 +25,7 @@ public sealed interface DecisionAnswer {
 
   static DecisionAnswer notFound(String id) {
     return new Refused(
-        Reason.NOT_FOUND, "there is no decision '%s', or it is no longer kept".formatted(id));
+        Reason.NOT_FOUND, "there is no decision '%.100s', or it is no longer kept".formatted(id));
   }
 
   default Bytes toBytes() {

@@ -80,12 +80,13 @@ public final class DecisionTable {
   private boolean dropOldestFinished() {
     Optional<Decision> oldest =
         decisions.all().stream().filter(it -> !unfinished.contains(it.id())).findFirst();
-    oldest.ifPresent(
-        it -> {
-          decisions.remove(it.id());
-          bytes -= it.motion().bytes();
-        });
+    oldest.ifPresent(this::drop);
     return oldest.isPresent();
+  }
+
+  void drop(Decision finished) {
+    decisions.remove(finished.id());
+    bytes -= finished.motion().bytes();
   }
 
   private static DecisionAnswer repeat(Decision known, Motion motion) {

@@ -24,7 +24,9 @@ public record Candidate<B extends Bidder>(B bidder, double match) {
     List<Candidate<B>> able = new ArrayList<>();
     for (B bidder : bidders) {
       double match = CapabilityMatch.of(requirement.capabilities(), bidder.capabilities());
-      if (bidder.kinds().contains(requirement.kind()) && match >= CapabilityMatch.ELIGIBLE) {
+      if (bidder.kinds().contains(requirement.kind())
+          && match >= CapabilityMatch.ELIGIBLE
+          && !requirement.avoided().contains(bidder.peer().value())) {
         able.add(new Candidate<>(bidder, match));
       }
     }
@@ -38,6 +40,10 @@ public record Candidate<B extends Bidder>(B bidder, double match) {
         bidders.stream()
             .filter(bidder -> bidder.kinds().contains(requirement.kind()))
             .max(Comparator.comparingDouble(bidder -> match(bidder, requirement)));
+    if (best.isPresent() && match(best.get(), requirement) >= CapabilityMatch.ELIGIBLE) {
+      return "the task must not run at %s, and no other peer can run it"
+          .formatted(String.join(", ", requirement.avoided()));
+    }
     return best.isEmpty()
         ? whyNoKind(bidders, requirement.kind())
         : String.format(

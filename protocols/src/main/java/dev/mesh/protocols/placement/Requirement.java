@@ -3,7 +3,9 @@ package dev.mesh.protocols.placement;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -15,8 +17,12 @@ import java.util.TreeSet;
  * @param capabilities the required capabilities, of which the peer must offer at least the share
  *     {@link CapabilityMatch#ELIGIBLE}
  * @param way the rule that chooses among the eligible peers
+ * @param avoided the ids of peers that must not run the task
  */
-public record Requirement(String kind, SortedSet<String> capabilities, Way way) {
+public record Requirement(
+    String kind, SortedSet<String> capabilities, Way way, List<String> avoided) {
+  /** In the binary form, this marks the id of an avoided peer. No capability begins with it. */
+  private static final String NOT = "!";
 
   /** The rules for choosing a peer. The order is part of the binary form. */
   public enum Way {
@@ -33,12 +39,13 @@ public record Requirement(String kind, SortedSet<String> capabilities, Way way) 
   }
 
   public Requirement(String kind, Set<String> capabilities, Way way) {
-    this(kind, new TreeSet<>(capabilities), way);
+    this(kind, new TreeSet<>(capabilities), way, List.of());
   }
 
   public Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(64).text(kind).constant(way);
     capabilities.forEach(out::text);
+    avoided.forEach(peer -> out.text(NOT + peer));
     return out.done();
   }
 
@@ -47,9 +54,15 @@ public record Requirement(String kind, SortedSet<String> capabilities, Way way) 
     String kind = in.text();
     Way way = in.constant(Way.values());
     SortedSet<String> capabilities = new TreeSet<>();
+    List<String> avoided = new ArrayList<>();
     while (in.hasMore()) {
-      capabilities.add(in.text());
+      String name = in.text();
+      if (name.startsWith(NOT)) {
+        avoided.add(name.substring(NOT.length()));
+      } else {
+        capabilities.add(name);
+      }
     }
-    return new Requirement(kind, capabilities, way);
+    return new Requirement(kind, capabilities, way, avoided);
   }
 }

@@ -16,6 +16,10 @@ public enum ReputationEvent {
   CONFIRMED_FAILED(Aspect.HEARTBEATS, false, 6),
   /** The peer sent a message that no correct peer sends. */
   REFUSED_MESSAGE(Aspect.CONDUCT, false, 4),
+  /** The peer's result of a task differs from the one on which other peers agree. */
+  WRONG_RESULT(Aspect.CONDUCT, false, 8),
+  /** The peer has equivocated or forged a message in pBFT. */
+  BYZANTINE_MESSAGE(Aspect.CONDUCT, false, 16),
   /** The peer suspected a live peer. The reason is often a bad link. */
   FALSE_ACCUSATION(Aspect.CONDUCT, false, 0.5),
   /** The peer suspected a live peer, and has lately suspected most of those that it watches. */

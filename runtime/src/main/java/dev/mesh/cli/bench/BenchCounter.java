@@ -13,6 +13,8 @@ import java.nio.ByteBuffer;
  * The replicated state machine of the benchmark: counts commands, and answers each with the count.
  */
 public final class BenchCounter implements ReplicatedMachine {
+  public static final String GROUP = "bench";
+
   private long count;
 
   /** Reads the count from an answer. */

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Three peers in processes of their own, and the access to the {@link BenchServer} of each. */
+/** Peers in processes of their own, and the access to the {@link BenchServer} of each. */
 final class BenchMesh implements AutoCloseable {
   static final int REPLICAS = 3;
 
@@ -50,7 +50,11 @@ final class BenchMesh implements AutoCloseable {
    * @param options further options of each peer
    */
   BenchMesh(boolean secure, String settings, String... options) {
-    Path folder = Folders.createTemporary("bench");
+    this(Folders.createTemporary("bench"), REPLICAS, secure, settings, options);
+  }
+
+  /** Prepares any number of peers in a folder, which {@link #close} deletes. */
+  BenchMesh(Path folder, int count, boolean secure, String settings, String... options) {
     ports = folder.resolve("ports");
     Folders.create(ports);
     List<String> command = new ArrayList<>();
@@ -63,7 +67,7 @@ final class BenchMesh implements AutoCloseable {
             command,
             "",
             folder,
-            REPLICAS,
+            count,
             NO_EXECUTION_LOG + settings,
             keys.map(Credentials::of).orElse(Credentials.NONE));
     mesh.onSignal(mesh::stop);
@@ -114,7 +118,7 @@ final class BenchMesh implements AutoCloseable {
   int awaitServingPeer() {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_TIMEOUT.toNanos()) {
-      for (int peer = 0; peer < REPLICAS; peer++) {
+      for (int peer = 0; peer < mesh.size(); peer++) {
         if (commits(peer)) {
           return peer;
         }
@@ -146,7 +150,7 @@ final class BenchMesh implements AutoCloseable {
   /** Returns the number of fsyncs that all peers have done so far. */
   long syncs() {
     long all = 0;
-    for (int peer = 0; peer < REPLICAS; peer++) {
+    for (int peer = 0; peer < mesh.size(); peer++) {
       all += send(port(peer).orElseThrow(), new byte[0]);
     }
     return all;

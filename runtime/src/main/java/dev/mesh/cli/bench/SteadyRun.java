@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.IntSupplier;
 
-/** Measures three peers once they are warm: the JVM compiles for a while before it is fast. */
+/** Measures peers once they are warm: the JVM compiles for a while before it is fast. */
 final class SteadyRun {
   private static final int STEP_SECONDS = 5;
   private static final int MAX_STEPS = 24;

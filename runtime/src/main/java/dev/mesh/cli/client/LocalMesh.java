@@ -103,6 +103,10 @@ public final class LocalMesh {
     return members.get(index).name();
   }
 
+  public Path dataFolder(int index) {
+    return dataOf(members.get(index));
+  }
+
   public List<URI> urls() {
     return members.stream().map(Member::url).toList();
   }

@@ -56,7 +56,8 @@ public final class ProposeCommand implements Runnable {
 
   @Option(
       names = "--protocol",
-      description = "raft (the default), or gossip, which needs no majority.")
+      description =
+          "raft (the default); pbft, which withstands lying peers; or gossip, which needs no majority.")
   private String protocol;
 
   @Override

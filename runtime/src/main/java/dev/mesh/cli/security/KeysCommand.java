@@ -1,6 +1,11 @@
 package dev.mesh.cli.security;
 
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.pbft.link.SigningKey;
+import dev.mesh.pbft.link.TrustList;
+import dev.mesh.persistence.store.StoreException;
 import dev.mesh.security.KeyFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,6 +15,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -17,7 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "keys",
     mixinStandardHelpOptions = true,
-    description = "Make the certificates for 'mesh up --secure'.")
+    description = "Make the certificates for 'mesh up --secure', and the keys for pBFT.")
 public final class KeysCommand {
   @Spec private CommandSpec spec;
 
@@ -71,5 +77,36 @@ public final class KeysCommand {
         .print(
             "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
                 .formatted(file, KeyFile.read(file).expires()));
+  }
+
+  @Command(
+      name = "trust",
+      mixinStandardHelpOptions = true,
+      description =
+          "Print a peer's line for the trust list of pBFT. Makes the peer's key if it has none.")
+  void trust(
+      @Parameters(index = "0", paramLabel = "NAME", description = "The peer's --name.") String name,
+      @Parameters(
+              index = "1",
+              paramLabel = "HOST:PORT",
+              description = "A port for pBFT alone, or 'client' for a peer without replicas.")
+          String address,
+      @Option(
+              names = "--data",
+              required = true,
+              paramLabel = "DIR",
+              description = "The peer's data folder.")
+          Path data) {
+    try {
+      String line = TrustList.line(name, address, SigningKey.in(data).publicKey());
+      TrustList.Participant.parse(line);
+      Console.of(spec).print(line);
+    } catch (IllegalArgumentException e) {
+      throw CliException.wrongUsage(
+          "'%s %s' is not a name and an address; write them like: a 10.0.0.5:7700"
+              .formatted(name, address));
+    } catch (StoreException e) {
+      throw new CliException(ExitCode.FAILED, e.getMessage());
+    }
   }
 }

@@ -35,6 +35,8 @@ import picocli.CommandLine.Option;
 public final class SubmitCommand implements Callable<Integer> {
   private static final Pattern LIMIT = Pattern.compile("([^=]+)=([0-9]{1,9})(?:/(.+))?");
 
+  private static final Pattern AGREE = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
+
   @Mixin private ClientOptions mesh;
 
   @Option(
@@ -122,6 +124,12 @@ public final class SubmitCommand implements Callable<Integer> {
   private String notify;
 
   @Option(
+      names = "--agree",
+      paramLabel = "MATCHING/OF",
+      description = "Verify the result: 2/3 runs the task at 3 peers, of which 2 must agree.")
+  private String agree;
+
+  @Option(
       names = "--wait",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
@@ -180,7 +188,19 @@ public final class SubmitCommand implements Callable<Integer> {
     if (limit != null) {
       putLimit(task.putObject("limit"));
     }
+    if (agree != null) {
+      putAgreement(task.putObject("agree"));
+    }
     return task;
+  }
+
+  private void putAgreement(ObjectNode json) {
+    Matcher parts = AGREE.matcher(agree);
+    if (!parts.matches()) {
+      throw CliException.wrongUsage("--agree %s is not like 2/3".formatted(agree));
+    }
+    json.put("matching", Integer.parseInt(parts.group(1)))
+        .put("of", Integer.parseInt(parts.group(2)));
   }
 
   private void putLimit(ObjectNode json) {

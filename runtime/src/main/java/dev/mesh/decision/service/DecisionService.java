@@ -7,6 +7,8 @@ import dev.mesh.decision.Proposal;
 import dev.mesh.decision.Protocol;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.groups.calls.Watches;
+import dev.mesh.pbft.PbftService;
+import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
@@ -22,6 +24,7 @@ import dev.mesh.statemachine.inmemory.ServiceGroup;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -53,13 +56,15 @@ public final class DecisionService implements Decisions {
       ServiceGroup group,
       MeshGossip gossip,
       Duration gossipInterval,
-      Store store) {}
+      Store store,
+      Optional<PbftService> pbft) {}
 
   private final OpenCalls calls;
   private final PeerState peer;
   private final Delivery delivery;
   private final RaftProtocol raft;
   private final GossipProtocol gossip;
+  private final Optional<PbftProtocol> pbft;
   private final Map<String, Validator> validators = new ConcurrentHashMap<>();
 
   public DecisionService(ActorSystem<?> system, Environment environment) {
@@ -68,11 +73,22 @@ public final class DecisionService implements Decisions {
     this.delivery = new Delivery(environment.tasks(), peer);
     this.raft = new RaftProtocol(environment.group(), delivery);
     this.gossip = new GossipProtocol(system, environment, delivery);
+    this.pbft =
+        environment.pbft().map(service -> new PbftProtocol(system, service, peer.self(), delivery));
+  }
+
+  private PbftProtocol pbft() {
+    return pbft.orElseThrow(() -> DecisionException.invalid(PbftSettings.MISSING));
   }
 
   private VotingProtocol protocolOf(String id) {
-    return switch (Protocol.of(Proposal.checkName("id", id))) {
+    return serviceFor(Protocol.of(Proposal.checkName("id", id)));
+  }
+
+  private VotingProtocol serviceFor(Protocol protocol) {
+    return switch (protocol) {
       case RAFT -> raft;
+      case PBFT -> pbft();
       case GOSSIP -> gossip;
     };
   }
@@ -86,7 +102,7 @@ public final class DecisionService implements Decisions {
           if (objection.isPresent()) {
             throw DecisionException.invalid("the proposal is refused: " + objection.get());
           }
-          return protocolOf(motion.id()).propose(motion);
+          return serviceFor(proposal.protocol()).propose(motion);
         });
   }
 
@@ -103,12 +119,14 @@ public final class DecisionService implements Decisions {
               .formatted(deadline, latest));
     }
     String prefix = proposal.protocol() == Protocol.GOSSIP ? Protocol.GOSSIP_PREFIX : "";
+    Collection<PeerId> everybody =
+        proposal.protocol() == Protocol.PBFT ? pbft().replicas() : peer.registry();
     return new Motion(
         proposal.id().orElseGet(() -> prefix + UUID.randomUUID()),
         proposal.type(),
         proposal.body(),
         proposal.voters().isEmpty()
-            ? peer.registry().stream().map(PeerId::value).sorted().toList()
+            ? everybody.stream().map(PeerId::value).sorted().toList()
             : proposal.voters(),
         proposal.threshold(),
         now.toEpochMilli(),
@@ -155,15 +173,14 @@ public final class DecisionService implements Decisions {
         Comparator.comparingLong(it -> -it.motion().proposedAtMillis());
     return translated(raft.list())
         .thenApply(
-            kept ->
-                Stream.concat(kept.stream(), gossip.localCopies().stream())
-                    .sorted(newestFirst)
-                    .toList());
+            kept -> Stream.concat(kept.stream(), copiesOutsideRaft()).sorted(newestFirst).toList());
   }
 
   @Override
   public Source<Decision, NotUsed> watch() {
-    return watch(raft).merge(watch(gossip));
+    return watch(raft)
+        .merge(watch(gossip))
+        .merge(pbft.map(DecisionService::watch).orElse(Source.empty()));
   }
 
   private static Source<Decision, NotUsed> watch(VotingProtocol protocol) {
@@ -189,7 +206,12 @@ public final class DecisionService implements Decisions {
 
   @Override
   public List<Decision> localCopies() {
-    return Stream.concat(raft.localCopies().stream(), gossip.localCopies().stream()).toList();
+    return Stream.concat(raft.localCopies().stream(), copiesOutsideRaft()).toList();
+  }
+
+  private Stream<Decision> copiesOutsideRaft() {
+    return Stream.concat(
+        gossip.localCopies().stream(), pbft.stream().flatMap(it -> it.localCopies().stream()));
   }
 
   /** Makes a call. Its exceptions and refusals fail the stage. */

@@ -1,9 +1,13 @@
 package dev.mesh.http.api;
 
+import dev.mesh.events.Offence;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.PbftStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -18,6 +22,15 @@ public interface ConsensusApi {
    * by then.
    */
   CompletionStage<List<Group>> groups();
+
+  /** Returns the pBFT groups whose replicas run at this peer, by name. */
+  SortedMap<String, PbftStatus> pbftGroups();
+
+  /** Returns the participants of pBFT that have lately been caught lying. */
+  Set<PeerId> knownFaulty();
+
+  /** Returns the known offences, newest first. */
+  List<Offence.Sighting> evidence();
 
   /** Makes a peer a voter of a group. The peer is a learner until its log has caught up. */
   CompletionStage<Change> add(String group, String peer);

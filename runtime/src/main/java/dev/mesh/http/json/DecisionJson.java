@@ -49,7 +49,8 @@ public final class DecisionJson {
         .orElseThrow(
             () ->
                 Problem.invalid(
-                    "the protocol '%s' is not supported; use raft or gossip".formatted(name)));
+                    "the protocol '%s' is not supported; use raft, pbft or gossip"
+                        .formatted(name)));
   }
 
   public static ObjectNode write(Decision decision) {

@@ -41,6 +41,7 @@ public final class TaskJson {
           "afterAny",
           "limit",
           "group",
+          "agree",
           "notify",
           "traceparent");
   private static final Set<String> LIMIT_FIELDS = Set.of("key", "max", "per");
@@ -97,7 +98,18 @@ public final class TaskJson {
     task = JsonFields.text(root, "group").map(task::group).orElse(task);
     task = JsonFields.text(root, "notify").map(TaskJson::url).map(task::notifyUrl).orElse(task);
     task = JsonFields.text(root, "traceparent").map(task::traceparent).orElse(task);
-    return limit(root, after(root, task));
+    return agree(root.path("agree"), limit(root, after(root, task)));
+  }
+
+  private static Task agree(JsonNode rule, Task task) {
+    if (rule.isMissingNode() || rule.isNull()) {
+      return task;
+    } else if (rule.size() != 2 || !rule.path("of").isInt() || !rule.path("matching").isInt()) {
+      throw Problem.invalid(
+          "'agree' must be an object like {\"of\":3,\"matching\":2}, not "
+              + JsonFields.brief(rule));
+    }
+    return task.agree(rule.path("of").intValue(), rule.path("matching").intValue());
   }
 
   private static URI url(String text) {

@@ -10,8 +10,8 @@ import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /** Converts the tasks of applications to the form that the ledger keeps. */
 final class TaskContents {
@@ -19,10 +19,16 @@ final class TaskContents {
 
   static TaskContent of(Task task) {
     Task.PeerChoice peer = task.peer();
+    if (peer.agreement().isPresent()) {
+      return of(VerifiedTask.wrap(task));
+    }
     Task.Relations relations = task.relations();
     Requirement requirement =
         new Requirement(
-            task.kind(), new HashSet<>(peer.capabilities()), Way.valueOf(peer.placement().name()));
+            task.kind(),
+            new TreeSet<>(peer.capabilities()),
+            Way.valueOf(peer.placement().name()),
+            peer.avoided());
     TaskSpec spec =
         new TaskSpec(
             requirement.toBytes(),

@@ -227,7 +227,8 @@ class CoordinationCommandsTest {
           decisions | {"body":"b","voters":[]} | 400 | 'voters' is empty
           decisions | {"body":"b","voters":["a","a"]} | 400 | named twice
           decisions | {"body":"b","deadline":"2001-01-01T00:00:00Z"} | 400 | between now and
-          decisions | {"body":"b","protocol":"pbft"} | 400 | not supported
+          decisions | {"body":"b","protocol":"paxos"} | 400 | not supported
+          decisions | {"body":"b","protocol":"pbft"} | 400 | mesh.pbft.trust-list
           decisions | {"body":"b","type":"checked"} | 400 | not on Fridays
           decisions | {"body":"b","type":"task_assignment"} | 400 | the body must be
           decisions | {"body":{"task":"t","peer":"x"},"type":"task_assignment"} | 400 | 'x' is not

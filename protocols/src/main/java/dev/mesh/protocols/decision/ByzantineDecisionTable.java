@@ -1,0 +1,217 @@
+package dev.mesh.protocols.decision;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.Names;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.DecisionAnswer.Reason;
+import dev.mesh.protocols.decision.DecisionAnswer.Refused;
+import dev.mesh.protocols.pbft.message.Digests;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * A {@link DecisionTable} for participants that may lie. Each command comes with the participant
+ * that has signed it. Not thread-safe.
+ *
+ * <ul>
+ *   <li>A participant casts only its own vote.
+ *   <li>A decision's id is a digest of its proposer and its motion, so that no vote counts for
+ *       another motion.
+ *   <li>A motion with a type is carried out, so it must need the approval of f + 1 replicas.
+ *   <li>A decision expires, or counts as delivered, only when f + 1 replicas say so.
+ *   <li>Each proposer has its own share of the table, and cannot open a dropped decision again.
+ * </ul>
+ */
+public final class ByzantineDecisionTable {
+  public static final String ID_PREFIX = "pbft-";
+  private static final int MAX_NOTE_LENGTH = 400;
+
+  /** The table has room for the shares of 32 participants. */
+  private static final long SHARE_BYTES = DecisionTable.MAX_BYTES / 32;
+
+  private static final int MIN_COUNTED_BYTES = 2048;
+
+  /**
+   * The facts about a decision that the table does not have.
+   *
+   * @param seconders the replicas that want to expire it while it is open, or have delivered it
+   *     afterwards
+   */
+  private record Kept(String id, String proposer, int bytes, SortedSet<String> seconders) {}
+
+  private final ReplicaSet group;
+
+  /** In the order of the proposals. */
+  private final Map<String, Kept> kept = new LinkedHashMap<>();
+
+  /** For each proposer, the latest proposal time among its dropped decisions. */
+  private final SortedMap<String, Long> droppedUpToMillis = new TreeMap<>();
+
+  private DecisionTable table = new DecisionTable();
+
+  public ByzantineDecisionTable(ReplicaSet group) {
+    this.group = group;
+  }
+
+  public DecisionAnswer apply(PeerId signer, DecisionCommand command) {
+    if (command instanceof DecisionCommand.Propose it) {
+      return propose(signer.value(), withDigestId(signer, it.motion()));
+    } else if (!kept.containsKey(command.id())) {
+      return DecisionAnswer.notFound(command.id());
+    } else if (command instanceof DecisionCommand.Vote it && !it.voter().equals(signer.value())) {
+      return new Refused(
+          Reason.NOT_A_VOTER,
+          "with pBFT, '" + signer + "' can cast only its own vote; vote at the voter's peer");
+    }
+    Decision before = decision(command.id());
+    if (!(command instanceof DecisionCommand.Vote) && !second(signer, before, command)) {
+      return new DecisionAnswer.Found(before);
+    }
+    DecisionAnswer answer = table.apply(command);
+    if (decision(command.id()).status() != before.status()) {
+      kept.get(command.id()).seconders().clear();
+    }
+    return answer;
+  }
+
+  private Decision decision(String id) {
+    return ((DecisionAnswer.Found) table.find(id)).decision();
+  }
+
+  private static Motion withDigestId(PeerId proposer, Motion it) {
+    BinaryWriter out = new BinaryWriter(256).text(proposer.value());
+    it.writeTo(out);
+    String id = ID_PREFIX + Digests.hex(Digests.of(out.done()));
+    return new Motion(
+        id,
+        it.type(),
+        it.body(),
+        it.voters(),
+        it.threshold(),
+        it.proposedAtMillis(),
+        it.deadlineMillis());
+  }
+
+  private DecisionAnswer propose(String proposer, Motion motion) {
+    int bytes = Math.max(MIN_COUNTED_BYTES, motion.bytes());
+    if (kept.containsKey(motion.id())) {
+      return table.find(motion.id());
+    } else if (!isWellFormed(motion)
+        || motion.proposedAtMillis() <= droppedUpToMillis.getOrDefault(proposer, -1L)) {
+      return new Refused(
+          Reason.CONFLICT,
+          "the motion is malformed or out of date; check this peer's clock, and propose again");
+    } else if (motion.type().isPresent() && canBeCarriedByLiars(motion)) {
+      return new Refused(
+          Reason.CONFLICT,
+          "a motion with a type must need the approval of "
+              + group.weakQuorum()
+              + " replicas; name more replicas as voters, or raise the threshold");
+    } else if (!makeRoom(proposer, bytes)) {
+      return new Refused(
+          Reason.TOO_MUCH,
+          "'" + proposer + "' has too many open decisions; propose again when some have ended");
+    }
+    DecisionAnswer answer = table.apply(new DecisionCommand.Propose(motion));
+    if (answer instanceof DecisionAnswer.Found) {
+      kept.put(motion.id(), new Kept(motion.id(), proposer, bytes, new TreeSet<>()));
+    }
+    return answer;
+  }
+
+  private static boolean isWellFormed(Motion motion) {
+    return motion.threshold() > 0
+        && motion.threshold() <= 1
+        && !motion.voters().isEmpty()
+        && Set.copyOf(motion.voters()).size() == motion.voters().size()
+        && Stream.concat(motion.voters().stream(), motion.type().stream())
+            .allMatch(it -> Names.isValid(it, 80, "._-"));
+  }
+
+  /** Returns whether all clients and f replicas together would meet the threshold. */
+  private boolean canBeCarriedByLiars(Motion motion) {
+    long replicas = motion.voters().stream().map(PeerId::new).filter(group::contains).count();
+    return motion.isCarriedBy(
+        motion.voters().size() - replicas + Math.min(replicas, group.weakQuorum() - 1));
+  }
+
+  /** Drops a proposer's oldest finished decisions until a new one fits in its share. */
+  private boolean makeRoom(String proposer, int bytes) {
+    List<Kept> own = kept.values().stream().filter(it -> it.proposer().equals(proposer)).toList();
+    long excess = own.stream().mapToLong(Kept::bytes).sum() + bytes - SHARE_BYTES;
+    for (Kept old : own) {
+      Decision decision = decision(old.id());
+      if (excess > 0 && !decision.isOpen() && !decision.needsDelivery()) {
+        table.drop(decision);
+        kept.remove(old.id());
+        droppedUpToMillis.merge(proposer, decision.motion().proposedAtMillis(), Math::max);
+        excess -= old.bytes();
+      }
+    }
+    return excess <= 0;
+  }
+
+  /** Notes that a replica supports a command, and returns whether f + 1 replicas do. */
+  private boolean second(PeerId signer, Decision decision, DecisionCommand command) {
+    boolean isDue =
+        command instanceof DecisionCommand.Delivered it
+            ? decision.needsDelivery() && it.note().length() <= MAX_NOTE_LENGTH
+            : decision.isOpen()
+                && ((DecisionCommand.Expire) command).nowMillis()
+                    >= decision.motion().deadlineMillis();
+    if (!isDue || !group.contains(signer)) {
+      return false;
+    }
+    Set<String> seconders = kept.get(decision.id()).seconders();
+    seconders.add(signer.value());
+    return seconders.size() >= group.weakQuorum();
+  }
+
+  /** Returns the command that reports a delivery, with its note cut to the permitted length. */
+  public static DecisionCommand delivered(String id, String note) {
+    return new DecisionCommand.Delivered(
+        id, note.substring(0, Math.min(note.length(), MAX_NOTE_LENGTH)));
+  }
+
+  /** Returns whether a replica has yet to support the expiry or the delivery of a decision. */
+  public boolean awaits(PeerId replica, String id) {
+    return kept.containsKey(id) && !kept.get(id).seconders().contains(replica.value());
+  }
+
+  /** Returns the decisions, for reading. */
+  public DecisionTable table() {
+    return table;
+  }
+
+  public Bytes toBytes() {
+    return new BinaryWriter(1024)
+        .bytes(table.toBytes())
+        .list(
+            kept.values(),
+            (it, out) ->
+                out.text(it.id()).text(it.proposer()).i32(it.bytes()).texts(it.seconders()))
+        .list(droppedUpToMillis.entrySet(), (it, out) -> out.text(it.getKey()).i64(it.getValue()))
+        .done();
+  }
+
+  public void restore(Bytes snapshot) {
+    BinaryReader in = new BinaryReader(snapshot);
+    table = DecisionTable.fromBytes(in.bytes());
+    kept.clear();
+    in.list(from -> new Kept(from.text(), from.text(), from.i32(), new TreeSet<>(from.texts())))
+        .forEach(it -> kept.put(it.id(), it));
+    droppedUpToMillis.clear();
+    in.list(from -> Map.entry(from.text(), from.i64()))
+        .forEach(it -> droppedUpToMillis.put(it.getKey(), it.getValue()));
+  }
+}

@@ -1,0 +1,93 @@
+package dev.mesh.protocols.decision;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.DecisionAnswer.Reason;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ByzantineDecisionTableTest {
+  private static final ReplicaSet GROUP =
+      new ReplicaSet(Bytes.EMPTY, Stream.of("a", "b", "c", "d").map(PeerId::new).toList());
+
+  private ByzantineDecisionTable decisions = new ByzantineDecisionTable(GROUP);
+
+  private String id;
+
+  private static DecisionCommand proposal(Optional<String> type, long atMillis, String... voters) {
+    return new DecisionCommand.Propose(
+        new Motion("", type, "x".repeat(60_000), List.of(voters), 1, atMillis, 100));
+  }
+
+  /** Applies a command to a copy of the table, so that each test also covers snapshots. */
+  private DecisionAnswer apply(String signer, DecisionCommand command) {
+    Bytes snapshot = decisions.toBytes();
+    decisions = new ByzantineDecisionTable(GROUP);
+    decisions.restore(snapshot);
+    return decisions.apply(new PeerId(signer), command);
+  }
+
+  private Decision after(String signer, DecisionCommand command) {
+    return assertInstanceOf(DecisionAnswer.Found.class, apply(signer, command)).decision();
+  }
+
+  private Reason refusal(String signer, DecisionCommand command) {
+    return assertInstanceOf(DecisionAnswer.Refused.class, apply(signer, command)).reason();
+  }
+
+  @BeforeEach
+  void propose() {
+    id = after("a", proposal(Optional.of("deploy"), 0, "a", "b")).id();
+  }
+
+  @Test
+  void nobodyVotesForAnother() {
+    assertEquals(Reason.NOT_A_VOTER, refusal("b", new DecisionCommand.Vote(id, "a", true, 1)));
+  }
+
+  @Test
+  void liarsAloneCannotHaveAMotionCarriedOut() {
+    assertEquals(Reason.CONFLICT, refusal("b", proposal(Optional.of("deploy"), 0, "b", "client")));
+  }
+
+  @Test
+  void expiresOnlyByTheClocksOfFPlusOneReplicas() {
+    List.of("b", "b", "client")
+        .forEach(liar -> assertTrue(after(liar, new DecisionCommand.Expire(id, 100)).isOpen()));
+    assertEquals(Decision.Status.EXPIRED, after("c", new DecisionCommand.Expire(id, 100)).status());
+  }
+
+  @Test
+  void oneReplicaCannotSuppressADelivery() {
+    after("c", new DecisionCommand.Expire(id, 100));
+    List.of("a", "b").forEach(voter -> after(voter, new DecisionCommand.Vote(id, voter, true, 1)));
+    assertTrue(after("b", ByzantineDecisionTable.delivered(id, "a lie")).needsDelivery());
+    assertFalse(after("d", ByzantineDecisionTable.delivered(id, "done")).needsDelivery());
+  }
+
+  @Test
+  void aProposerFillsOnlyItsOwnShareAndCannotReopenADecision() {
+    after("a", new DecisionCommand.Vote(id, "a", false, 1));
+    List<Decision> own =
+        IntStream.range(0, 8)
+            .mapToObj(time -> after("b", proposal(Optional.empty(), time, "b")))
+            .toList();
+    assertEquals(Reason.TOO_MUCH, refusal("b", proposal(Optional.empty(), 8, "b")));
+    own.forEach(it -> after("b", new DecisionCommand.Vote(it.id(), "b", true, 9)));
+    after("b", proposal(Optional.empty(), 8, "b"));
+    assertEquals(Reason.CONFLICT, refusal("b", proposal(Optional.empty(), 0, "b")));
+    assertNotEquals(own.get(0).id(), after("c", proposal(Optional.empty(), 0, "b")).id());
+    assertInstanceOf(DecisionAnswer.Found.class, decisions.table().find(id));
+  }
+}

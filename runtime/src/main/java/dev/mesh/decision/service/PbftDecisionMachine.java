@@ -1,0 +1,53 @@
+package dev.mesh.decision.service;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.ByzantineDecisionTable;
+import dev.mesh.protocols.decision.DecisionCommand;
+import dev.mesh.protocols.pbft.ClientTable;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import java.util.function.Function;
+
+/** Hosts this peer's copy of the {@link ByzantineDecisionTable}. Thread-safe. */
+final class PbftDecisionMachine implements ClientTable.Machine {
+  /** No {@link DecisionCommand} begins with this byte. */
+  private static final int FIND = 0;
+
+  private final ByzantineDecisionTable decisions;
+
+  PbftDecisionMachine(ReplicaSet group) {
+    this.decisions = new ByzantineDecisionTable(group);
+  }
+
+  static Bytes find(String id) {
+    return new BinaryWriter(128).u8(FIND).text(id).done();
+  }
+
+  synchronized <T> T read(Function<ByzantineDecisionTable, T> reader) {
+    return reader.apply(decisions);
+  }
+
+  @Override
+  public synchronized Bytes execute(PeerId client, Bytes command) {
+    try {
+      BinaryReader in = new BinaryReader(command);
+      return in.u8() == FIND
+          ? decisions.table().find(in.text()).toBytes()
+          : decisions.apply(client, DecisionCommand.fromBytes(command)).toBytes();
+    } catch (BinaryReader.MalformedException e) {
+      return Bytes.EMPTY; // only a faulty client gets this answer
+    }
+  }
+
+  @Override
+  public synchronized Bytes snapshot() {
+    return decisions.toBytes();
+  }
+
+  @Override
+  public synchronized void restore(Bytes snapshot) {
+    decisions.restore(snapshot);
+  }
+}

@@ -1,0 +1,85 @@
+package dev.mesh.node;
+
+import dev.mesh.Mesh;
+import dev.mesh.pbft.PbftGroup;
+import dev.mesh.pbft.PbftService;
+import dev.mesh.peer.EvidenceLog;
+import dev.mesh.peer.Peer;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.pbft.message.Limits;
+import dev.mesh.protocols.pbft.message.StatusReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The pBFT groups of which this peer holds a replica, for status and metrics. */
+record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
+  static PbftOverview of(Mesh mesh) {
+    Peer peer = Peer.get(mesh.system());
+    return new PbftOverview(
+        peer.pbft().map(PbftService::hostedGroups).orElse(List.of()), peer.evidence());
+  }
+
+  SortedMap<String, PbftStatus> running() {
+    SortedMap<String, PbftStatus> all = new TreeMap<>();
+    groups.forEach(group -> group.status().ifPresent(status -> all.put(group.name(), status)));
+    return all;
+  }
+
+  /** Returns how many more replicas the weakest group can lose. */
+  OptionalInt tolerance() {
+    return running().values().stream().mapToInt(it -> it.tolerance(evidence.knownFaulty())).min();
+  }
+
+  Diagnosis addTo(Diagnosis mesh) {
+    List<Finding> problems = new ArrayList<>(mesh.problems());
+    groups.forEach(group -> problem(group).ifPresent(problems::add));
+    for (PeerId liar : evidence.knownFaulty()) {
+      problems.add(
+          new Finding(
+              "%s has lied in pBFT within the last day".formatted(liar),
+              "read 'mesh consensus evidence', and examine its machine"));
+    }
+    boolean isDegraded = mesh.status() == Diagnosis.Status.HEALTHY && !problems.isEmpty();
+    Optional<String> risk =
+        Optional.of("a pBFT group tolerates no further fault")
+            .filter(any -> tolerance().orElse(1) < 1);
+    return new Diagnosis(
+        isDegraded ? Diagnosis.Status.DEGRADED : mesh.status(),
+        problems,
+        mesh.warnings(),
+        mesh.stopRisk().or(() -> risk));
+  }
+
+  private static Optional<Finding> problem(PbftGroup group) {
+    Optional<PbftStatus> status = group.status();
+    if (status.isEmpty()) {
+      return Optional.of(
+          new Finding(
+              "this peer's replica of the pBFT group '%s' does not run".formatted(group.name()),
+              "find the error in the log, then restart this peer"));
+    }
+    StatusReport own = status.get().own();
+    if (own.executed() - own.stable() >= Limits.USUAL.window()) {
+      return Optional.of(
+          new Finding(
+              "the pBFT group '%s' has stopped, because its replicas agree on no checkpoint"
+                  .formatted(group.name()),
+              "make its machine deterministic, with equal snapshots for equal states, and use a new group"));
+    }
+    List<PeerId> absent =
+        group.replicas().replicas().stream().filter(it -> !status.get().isVoting(it)).toList();
+    return absent.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                "the pBFT group '%s' lacks the votes of %s".formatted(group.name(), absent),
+                "check that they run, and that the addresses in the trust list reach them; a replica with a new disk returns by itself"));
+  }
+}

@@ -1,0 +1,229 @@
+package dev.mesh.pbft;
+
+import dev.mesh.pbft.link.PbftTransport;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.ClientTable;
+import dev.mesh.protocols.pbft.Pbft;
+import dev.mesh.protocols.pbft.PbftClient;
+import dev.mesh.protocols.pbft.PbftEffect;
+import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.pbft.message.Limits;
+import dev.mesh.protocols.pbft.message.PbftMessage;
+import dev.mesh.protocols.pbft.message.Reply;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+
+/**
+ * Hosts a group's {@link PbftClient}, and its {@link Pbft} replica if this participant has one. If
+ * the disk or a snapshot fails, the actor stops, and counts as a faulty replica until the peer
+ * restarts.
+ */
+final class PbftActor extends AbstractBehavior<PbftActor.Command> {
+  sealed interface Command {}
+
+  record Propose(Bytes command, OpenCalls.Call<Bytes> replyTo) implements Command {}
+
+  private record Received(PeerId from, List<PbftMessage> messages, Runnable onDone)
+      implements Command {}
+
+  private record Persisted(long number, Optional<Throwable> failure) implements Command {}
+
+  private enum Due implements Command {
+    REPLICA_TICK,
+    CLIENT_TICK,
+    FLUSH
+  }
+
+  private record Inbox(PbftGroup group, ActorRef<Command> actor) implements PbftTransport.Receiver {
+    @Override
+    public PbftMessage verify(PeerId from, Bytes message) {
+      return group.verify(from, message);
+    }
+
+    @Override
+    public void receive(PeerId from, List<PbftMessage> messages, Runnable onDone) {
+      actor.tell(new Received(from, messages, onDone));
+    }
+  }
+
+  private final PbftGroup group;
+  private final PbftService service;
+  private final ActorRef<Command> self;
+  private final TimerScheduler<Command> timers;
+  private final Duration tick;
+  private final ReplicaDisk disk;
+  private final Optional<Pbft> replica;
+  private final PbftClient<OpenCalls.Call<Bytes>> client;
+
+  /** The calls that wait for a free lane. {@link PbftGroup} limits their number. */
+  private final Deque<Propose> queued = new ArrayDeque<>();
+
+  /** The messages that leave together, once the mailbox has been read up to the next FLUSH. */
+  private final List<PbftEffect.Send> unsent = new ArrayList<>();
+
+  static Behavior<Command> create(PbftGroup group, ClientTable.Machine machine) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new PbftActor(context, timers, group, machine)));
+  }
+
+  private PbftActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      PbftGroup group,
+      ClientTable.Machine machine) {
+    super(context);
+    this.group = group;
+    this.service = group.service;
+    this.self = context.getSelf();
+    this.timers = timers;
+    this.tick = service.settings.viewChangeTimeout().dividedBy(Pbft.TIMEOUT_TICKS);
+    this.disk = new ReplicaDisk(service.store, group.replicas().groupId());
+    this.client = new PbftClient<>(group.replicas(), service.keys, service.firstRequestNumber);
+    this.replica =
+        group.isReplica()
+            ? Optional.of(
+                new Pbft(group.replicas(), Limits.USUAL, service.keys, new ClientTable(machine)))
+            : Optional.empty();
+    replica.ifPresent(this::start);
+    service.transport.register(group.replicas().groupId(), new Inbox(group, self));
+  }
+
+  private void start(Pbft core) {
+    OptionalLong nonce =
+        service.hasLostDisk ? OptionalLong.of(new SecureRandom().nextLong()) : OptionalLong.empty();
+    carryOut(core.start(disk.read(), nonce));
+    group.updateStatus(Optional.of(core.status()));
+    timers.startTimerWithFixedDelay(Due.REPLICA_TICK, tick);
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Received.class, this::onReceived)
+        .onMessage(Persisted.class, this::onPersisted)
+        .onMessage(Propose.class, this::onPropose)
+        .onMessageEquals(Due.FLUSH, this::onFlush)
+        .onMessageEquals(Due.REPLICA_TICK, this::onReplicaTick)
+        .onMessageEquals(Due.CLIENT_TICK, this::onClientTick)
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<Command> onReceived(Received received) {
+    replica.ifPresent(core -> carryOut(core.onMessages(received.from(), received.messages())));
+    for (PbftMessage message : received.messages()) {
+      if (message instanceof Reply reply) {
+        client.onReply(received.from(), reply).ifPresent(it -> it.call().complete(it.answer()));
+      }
+    }
+    received.onDone().run();
+    return startQueuedCalls();
+  }
+
+  private Behavior<Command> onPersisted(Persisted persisted) {
+    if (persisted.failure().isPresent()) {
+      throw new IllegalStateException(
+          "the pBFT replica '%s' cannot write".formatted(group.name()), persisted.failure().get());
+    }
+    carryOut(replica.orElseThrow().onPersisted(persisted.number()));
+    return this;
+  }
+
+  private Behavior<Command> onReplicaTick() {
+    carryOut(replica.orElseThrow().onTick());
+    PbftStatus status = replica.orElseThrow().status();
+    if (status.primary().isPresent()
+        && !status.primary().equals(group.status().flatMap(PbftStatus::primary))) {
+      getContext()
+          .getLog()
+          .info(
+              "The pBFT group '{}' is in view {}, with the primary {}",
+              group.name(),
+              status.own().view(),
+              status.primary().get());
+    }
+    group.updateStatus(Optional.of(status));
+    return this;
+  }
+
+  private Behavior<Command> onPropose(Propose propose) {
+    queued.add(propose);
+    if (!timers.isTimerActive(Due.CLIENT_TICK)) {
+      timers.startTimerWithFixedDelay(Due.CLIENT_TICK, tick.dividedBy(2));
+    }
+    return startQueuedCalls();
+  }
+
+  private Behavior<Command> onClientTick() {
+    client.onTick(OpenCalls.Call::isDone).forEach(this::send);
+    queued.removeIf(it -> it.replyTo().isDone());
+    if (client.isIdle() && queued.isEmpty()) {
+      timers.cancel(Due.CLIENT_TICK);
+    }
+    return startQueuedCalls();
+  }
+
+  private Behavior<Command> startQueuedCalls() {
+    while (!queued.isEmpty() && client.hasFreeLane()) {
+      Propose next = queued.remove();
+      if (next.replyTo().beginAttempt()) {
+        send(client.propose(next.command(), next.replyTo()));
+      }
+    }
+    return this;
+  }
+
+  private void carryOut(List<PbftEffect> effects) {
+    for (PbftEffect effect : effects) {
+      if (effect instanceof PbftEffect.Send it) {
+        send(it);
+      } else if (effect instanceof PbftEffect.Persist it) {
+        disk.write(
+            it.records(),
+            failure -> self.tell(new Persisted(it.number(), Optional.ofNullable(failure))));
+      } else if (effect instanceof PbftEffect.Accuse it) {
+        group.accuse(it.proof());
+      }
+    }
+  }
+
+  private void send(PbftEffect.Send send) {
+    if (unsent.isEmpty()) {
+      self.tell(Due.FLUSH);
+    }
+    unsent.add(send);
+  }
+
+  private Behavior<Command> onFlush() {
+    service.transport.send(group.replicas().groupId(), unsent);
+    List<PbftMessage> own =
+        unsent.stream()
+            .filter(it -> it.to().contains(group.self()))
+            .map(PbftEffect.Send::message)
+            .toList();
+    unsent.clear();
+    return own.isEmpty() ? this : onReceived(new Received(group.self(), own, () -> {}));
+  }
+
+  private Behavior<Command> onPostStop(PostStop signal) {
+    service.transport.unregister(group.replicas().groupId());
+    group.updateStatus(Optional.empty());
+    return this;
+  }
+}

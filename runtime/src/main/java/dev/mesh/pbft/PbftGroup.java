@@ -1,0 +1,143 @@
+package dev.mesh.pbft;
+
+import dev.mesh.events.Offence;
+import dev.mesh.groups.link.EventLoop;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.ReplicatedLogException.Reason;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.ClientTable;
+import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.pbft.message.Equivocation;
+import dev.mesh.protocols.pbft.message.InvalidMessageException;
+import dev.mesh.protocols.pbft.message.Limits;
+import dev.mesh.protocols.pbft.message.PbftCodec;
+import dev.mesh.protocols.pbft.message.PbftMessage;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.protocols.pbft.message.Verifier;
+import dev.mesh.protocols.pbft.message.Vote;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+
+/** This participant's access to one pBFT group. Thread-safe; nothing here blocks. */
+public final class PbftGroup {
+  private static final int MAX_PENDING_BYTES = 64 << 20;
+  private static final int BYTES_PER_CALL = 4096;
+
+  final PbftService service;
+  private final String name;
+  private final ReplicaSet replicas;
+  private final Verifier verifier;
+  private final OpenCalls calls;
+  private final ActorRef<PbftActor.Command> actor;
+  private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
+  private volatile Optional<PbftStatus> status = Optional.empty();
+
+  PbftGroup(PbftService service, String name, ClientTable.Machine machine) {
+    this.service = service;
+    this.name = name;
+    this.replicas = service.replicaSet(name);
+    this.verifier = new Verifier(replicas, Limits.USUAL, service.keys);
+    this.calls = OpenCalls.get(service.system);
+    this.actor =
+        service.system.systemActorOf(
+            PbftActor.create(this, machine),
+            "pbft-" + name.replace('/', ':'),
+            DispatcherSelector.fromConfig(EventLoop.DISPATCHER));
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public ReplicaSet replicas() {
+    return replicas;
+  }
+
+  public PeerId self() {
+    return service.keys.self();
+  }
+
+  public boolean isReplica() {
+    return replicas.contains(self());
+  }
+
+  /** Returns the group as this participant's replica sees it; empty while no replica runs here. */
+  public Optional<PbftStatus> status() {
+    return status;
+  }
+
+  public boolean isPrimary() {
+    return status.flatMap(PbftStatus::primary).equals(Optional.of(self()));
+  }
+
+  void updateStatus(Optional<PbftStatus> latest) {
+    status = latest;
+  }
+
+  /**
+   * Has a command executed at most once. The stage completes with the answer of f + 1 replicas, or
+   * fails with {@link ReplicatedLogException} within {@code mesh.replication.call-timeout}.
+   */
+  public CompletionStage<Bytes> propose(Bytes command) {
+    int bytes = BYTES_PER_CALL + command.length();
+    if (command.length() > Limits.MAX_COMMAND_BYTES) {
+      return refuse(
+          Reason.TOO_LARGE,
+          "the request has %d bytes; pBFT takes up to %d"
+              .formatted(command.length(), Limits.MAX_COMMAND_BYTES));
+    } else if (!room.tryAcquire(bytes)) {
+      return refuse(
+          Reason.OVERLOADED,
+          "too many calls wait for the group '%s'; try again later".formatted(name));
+    }
+    OpenCalls.Call<Bytes> call = calls.open(service.settings.callTimeout(), PbftGroup::unanswered);
+    actor.tell(new PbftActor.Propose(command, call));
+    return call.whenComplete((answer, failure) -> room.release(bytes)).minimalCompletionStage();
+  }
+
+  private static CompletionStage<Bytes> refuse(Reason reason, String message) {
+    return CompletableFuture.failedStage(new ReplicatedLogException(reason, message));
+  }
+
+  static Throwable unanswered(String why, boolean uncertain) {
+    return uncertain
+        ? new ReplicatedLogException(
+            Reason.OUTCOME_UNKNOWN,
+            why + ", and the command may still be applied; 'mesh status' shows the pBFT replicas")
+        : new ReplicatedLogException(
+            Reason.UNAVAILABLE, why + ", and the command was not sent; try again");
+  }
+
+  /** Checks a message, and keeps an invalid one as evidence. */
+  PbftMessage verify(PeerId from, Bytes bytes) {
+    try {
+      PbftMessage message = PbftCodec.decode(bytes);
+      verifier.check(from, message);
+      return message;
+    } catch (InvalidMessageException e) {
+
+      service.onOffence.accept(
+          new Offence(
+              Offence.Kind.FORGERY,
+              from,
+              "in group '%s', %s".formatted(name, e.getMessage()),
+              bytes));
+      throw e;
+    }
+  }
+
+  void accuse(Equivocation proof) {
+    Vote vote = proof.first().vote();
+    String detail =
+        "in group '%s', two different votes of kind %s for number %d in view %d"
+            .formatted(name, vote.phase(), vote.sequence(), vote.view());
+    service.onOffence.accept(
+        new Offence(Offence.Kind.EQUIVOCATION, proof.accused(), detail, proof.toBytes()));
+  }
+}

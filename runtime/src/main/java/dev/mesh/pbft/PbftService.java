@@ -1,0 +1,139 @@
+package dev.mesh.pbft;
+
+import com.typesafe.config.ConfigException;
+import dev.mesh.events.Offence;
+import dev.mesh.groups.link.EventLoop;
+import dev.mesh.pbft.link.Ed25519;
+import dev.mesh.pbft.link.PbftTransport;
+import dev.mesh.pbft.link.SigningKey;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.store.PeerIdentity;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.Names;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.ClientTable;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.protocols.pbft.message.Signatures;
+import dev.mesh.statemachine.Replicated;
+import dev.mesh.statemachine.ReplicatedMachine;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * This participant's keys, connections and pBFT groups. They end with the actor system.
+ * Thread-safe.
+ */
+public final class PbftService {
+  private static final String REPLICAS = "pbft-replicas";
+  private static final String PARTICIPANTS = "pbft-participants";
+
+  /** Each start has 2^20 request numbers for each millisecond until the next start. */
+  private static final int NUMBER_BITS = 20;
+
+  final ActorSystem<?> system;
+  final PbftSettings settings;
+  final Store store;
+  final Ed25519 keys;
+  final PbftTransport transport;
+  final boolean hasLostDisk;
+  final long firstRequestNumber;
+  final Consumer<Offence> onOffence;
+  private final Map<String, PbftGroup> groups = new TreeMap<>();
+
+  /**
+   * Checks this participant's key and connects. Waits for the disk.
+   *
+   * @param incarnation the time of this start in milliseconds; greater than that of all earlier
+   *     starts
+   * @throws ConfigException if the trust list does not fit this participant
+   */
+  public PbftService(
+      ActorSystem<?> system,
+      PbftSettings settings,
+      Store store,
+      long incarnation,
+      Consumer<Offence> onOffence) {
+    this.system = system;
+    this.settings = settings;
+    this.store = store;
+    this.firstRequestNumber = incarnation << NUMBER_BITS;
+    this.onOffence = onOffence;
+    SigningKey key = SigningKey.of(store);
+    this.hasLostDisk = !key.wasMadeWith(store);
+    try {
+      this.keys = new Ed25519(settings.list(), settings.name(), key);
+      checkAgainstFormerList();
+      this.transport =
+          new PbftTransport(settings.list(), key, settings.meshName(), settings.localHost());
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException.Generic("mesh.pbft.trust-list: " + e.getMessage(), e);
+    }
+    system.classicSystem().registerOnTermination(transport::close);
+  }
+
+  /** Refuses a list with which the stored votes and requests would no longer count. */
+  private void checkAgainstFormerList() {
+    PeerIdentity stored = new PeerIdentity(store);
+    Bytes replicas = replicaSet("").groupId();
+    List<String> now = settings.list().identities();
+    List<String> before =
+        stored.meta(PARTICIPANTS).map(it -> Bytes.wrap(it).asUtf8().lines().toList()).orElse(now);
+    boolean isCompatible =
+        stored.meta(REPLICAS).map(Bytes::wrap).orElse(replicas).equals(replicas)
+            && now.containsAll(before);
+    if (!isCompatible && ReplicaDisk.hasAnyRecord(store)) {
+      throw new IllegalArgumentException(
+          "this data folder has votes for the participants %s; keep those and mesh.name, and only add clients or change addresses"
+              .formatted(before));
+    }
+    stored.putMeta(REPLICAS, replicas.toArray());
+    stored.putMeta(PARTICIPANTS, Bytes.utf8(String.join("\n", now)).toArray());
+  }
+
+  public ReplicaSet replicaSet(String groupName) {
+    return settings.list().group(settings.meshName(), groupName);
+  }
+
+  public Set<PeerId> participants() {
+    return settings.list().participants().keySet();
+  }
+
+  public Signatures keys() {
+    return keys;
+  }
+
+  /**
+   * Joins a group: as a replica if the list names this participant as one, and as a client in any
+   * case.
+   *
+   * @throws IllegalArgumentException if the name is invalid or taken
+   */
+  public synchronized PbftGroup join(String name, ClientTable.Machine machine) {
+    if (!Names.isValid(name, 100, "._-/") || groups.containsKey(name)) {
+      throw new IllegalArgumentException(
+          "the group name '%s' is taken, or is not 1 to 100 letters, digits, '.', '_', '-' or '/'"
+              .formatted(name));
+    }
+    return groups.computeIfAbsent(name, any -> new PbftGroup(this, name, machine));
+  }
+
+  /** Joins a group with an application's machine. */
+  public CompletionStage<Replicated> replicate(String name, ReplicatedMachine machine) {
+    HostedMachine hosted = new HostedMachine(machine);
+    PbftGroup group = join(name, hosted);
+    return OpenCalls.get(system)
+        .follow(EventLoop.of(system), PbftGroup::unanswered)
+        .thenApply(loop -> new PbftReplicated(group, hosted, loop.group()));
+  }
+
+  /** Returns the groups of which this participant holds a replica, ordered by name. */
+  public synchronized List<PbftGroup> hostedGroups() {
+    return groups.values().stream().filter(PbftGroup::isReplica).toList();
+  }
+}

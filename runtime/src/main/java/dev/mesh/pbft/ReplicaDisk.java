@@ -1,0 +1,70 @@
+package dev.mesh.pbft;
+
+import dev.mesh.persistence.store.Batch;
+import dev.mesh.persistence.store.Keyspace;
+import dev.mesh.persistence.store.Records;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.pbft.DiskRecord;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The {@link DiskRecord}s of one replica in the peer's store. A key is the group's id, the sequence
+ * number and the kind.
+ */
+record ReplicaDisk(Store store, Bytes groupId) {
+  private static final int VERSION = 1;
+  private static final Bytes PREFIX = Bytes.utf8("pbft/");
+  private static final Bytes AFTER_PREFIX = Bytes.utf8("pbft0");
+
+  /** Keys are ordered as unsigned bytes, so this number comes after all others. */
+  private static final long END = -1;
+
+  static boolean hasAnyRecord(Store store) {
+    return store.firstKey(Keyspace.META, PREFIX.toArray(), AFTER_PREFIX.toArray()) != null;
+  }
+
+  List<DiskRecord> read() {
+    List<DiskRecord> records = new ArrayList<>();
+    store.scan(
+        Keyspace.META, firstKey(0), firstKey(END), (key, value) -> records.add(decode(key, value)));
+    return records;
+  }
+
+  private DiskRecord decode(byte[] key, byte[] value) {
+    int length = Records.open(value, VERSION, store, Keyspace.META, key).remaining();
+    BinaryReader in =
+        new BinaryReader(Bytes.wrap(key, PREFIX.length() + groupId.length(), Long.BYTES + 1));
+    long sequence = in.i64();
+    return new DiskRecord(
+        in.constant(DiskRecord.Kind.values()), sequence, Bytes.wrap(value, Records.HEADER, length));
+  }
+
+  void write(List<DiskRecord> records, Store.WriteCallback onSynced) {
+    Batch batch = new Batch();
+    for (DiskRecord record : records) {
+      ByteBuffer value = Records.begin(record.content().length());
+      record.content().copyTo(value);
+      batch.put(
+          Keyspace.META,
+          key(record.sequence()).constant(record.kind()).done().toArray(),
+          Records.seal(VERSION, value));
+      if (record.kind() == DiskRecord.Kind.STABLE) {
+        batch.deleteRange(Keyspace.META, firstKey(0), firstKey(record.sequence()));
+      }
+    }
+    store.write(batch, Store.Durability.SYNCED, onSynced);
+  }
+
+  private byte[] firstKey(long sequence) {
+    return key(sequence).done().toArray();
+  }
+
+  private BinaryWriter key(long sequence) {
+    return new BinaryWriter(64).append(PREFIX).append(groupId).i64(sequence);
+  }
+}

@@ -1,0 +1,122 @@
+package dev.mesh.pbft.link;
+
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.store.PeerIdentity;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreException;
+import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.security.KeyFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. The
+ * store notes which key was made with it. Any other key has had another store, so its replicas may
+ * have votes that they forgot.
+ *
+ * @param privateKey in the form of PKCS#8
+ * @param publicKey 32 bytes
+ */
+public record SigningKey(Bytes privateKey, Bytes publicKey) {
+  public static final String FILE = "pbft-key.pem";
+  static final String ALGORITHM = "Ed25519";
+  private static final String MADE_HERE = "pbft-key";
+  private static final String PRIVATE = "PRIVATE KEY";
+  private static final String PUBLIC = "PUBLIC KEY";
+
+  /** The X.509 form of a public key is this prefix and the key (RFC 8410). */
+  private static final Bytes X509_PREFIX =
+      Bytes.wrap(HexFormat.of().parseHex("302a300506032b6570032100"));
+
+  public static SigningKey generate() {
+    try {
+      KeyPair pair = KeyPairGenerator.getInstance(ALGORITHM).generateKeyPair();
+      return new SigningKey(
+          Bytes.wrap(pair.getPrivate().getEncoded()), fromX509(pair.getPublic().getEncoded()));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has Ed25519", e);
+    }
+  }
+
+  /**
+   * Returns the key in a data folder, and makes one if there is none. Works while a peer uses the
+   * key.
+   */
+  public static SigningKey in(Path dataFolder) {
+    if (Files.exists(dataFolder.resolve(FILE))) {
+      return read(dataFolder.resolve(FILE));
+    }
+    try (Store store = Store.open(dataFolder, StoreSettings.of(ConfigFactory.defaultReference()))) {
+      return of(store);
+    }
+  }
+
+  /**
+   * Returns the key beside a store, and makes one if there is none.
+   *
+   * @throws StoreException if the file cannot be used
+   */
+  public static SigningKey of(Store store) {
+    Path file = store.folder().resolve(FILE);
+    if (!Files.exists(file)) {
+      SigningKey made = generate();
+      new PeerIdentity(store).putMeta(MADE_HERE, made.publicKey.toArray());
+      made.write(file);
+    }
+    return read(file);
+  }
+
+  public boolean wasMadeWith(Store store) {
+    return new PeerIdentity(store).meta(MADE_HERE).map(Bytes::wrap).equals(Optional.of(publicKey));
+  }
+
+  private void write(Path file) {
+    try {
+      Path draft =
+          Files.createTempFile(file.getParent(), FILE, ".new"); // only its owner can read it
+      String pem =
+          KeyFile.block(PRIVATE, privateKey.toArray()) + KeyFile.block(PUBLIC, toX509(publicKey));
+      Files.writeString(draft, pem, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw new StoreException(
+          "cannot write the key %s: %s".formatted(file, Failures.describe(e)), e);
+    }
+  }
+
+  private static SigningKey read(Path file) {
+    try {
+      String pem = Files.readString(file);
+      return new SigningKey(
+          Bytes.wrap(KeyFile.blocks(pem, PRIVATE).get(0)),
+          fromX509(KeyFile.blocks(pem, PUBLIC).get(0)));
+    } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+      throw new StoreException(
+          "the key %s is unreadable or damaged; replace it with your copy".formatted(file), e);
+    }
+  }
+
+  static byte[] toX509(Bytes key) {
+    return new BinaryWriter(64).append(X509_PREFIX).append(key).done().toArray();
+  }
+
+  static Bytes fromX509(byte[] encoded) {
+    Bytes key = Bytes.wrap(encoded, X509_PREFIX.length(), encoded.length - X509_PREFIX.length());
+    if (!Arrays.equals(encoded, toX509(key))) {
+      throw new IllegalArgumentException("the key is not an Ed25519 key");
+    }
+    return key;
+  }
+}

@@ -1,0 +1,130 @@
+package dev.mesh.pbft.link;
+
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.Digests;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import java.net.InetSocketAddress;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The participants of pBFT. The file has a line {@code NAME HOST:PORT KEY} for each replica, and a
+ * line {@code NAME client KEY} for each further client. Every replica is also a client.
+ */
+public record TrustList(SortedMap<PeerId, Participant> participants) {
+  /** Stands in the place of the address, for a participant that holds no replica. */
+  public static final String CLIENT = "client";
+
+  private static final int MAX_PARTICIPANTS = 32;
+  private static final Pattern LINE =
+      Pattern.compile(
+          "([\\w.-]{1,40})\\s+(?:client|(\\S+):([1-9]\\d{0,4}))\\s+([A-Za-z0-9+/]{43}=)");
+
+  /**
+   * One line of the list.
+   *
+   * @param address empty for a client
+   * @param key the 32 bytes of an Ed25519 public key
+   */
+  public record Participant(PeerId name, Optional<InetSocketAddress> address, Bytes key) {
+    /**
+     * Reads a line.
+     *
+     * @throws IllegalArgumentException if the line has another form
+     */
+    public static Participant parse(String line) {
+      Matcher parts = LINE.matcher(line);
+      if (!parts.matches()) {
+        throw new IllegalArgumentException(
+            "the line '%.200s' is not NAME HOST:PORT KEY or NAME client KEY; 'mesh keys trust' prints such a line"
+                .formatted(line));
+      }
+      return new Participant(
+          new PeerId(parts.group(1)),
+          Optional.ofNullable(parts.group(2))
+              .map(
+                  host ->
+                      InetSocketAddress.createUnresolved(host, Integer.parseInt(parts.group(3)))),
+          Bytes.wrap(Base64.getDecoder().decode(parts.group(4))));
+    }
+
+    /** Returns the facts that must never change. The address may. */
+    String identity() {
+      return line(name.value(), address.isPresent() ? "replica" : CLIENT, key);
+    }
+  }
+
+  public static String line(String name, String address, Bytes key) {
+    return "%s %s %s".formatted(name, address, Base64.getEncoder().encodeToString(key.toArray()));
+  }
+
+  /**
+   * Reads a list. A {@code #} begins a comment.
+   *
+   * @throws IllegalArgumentException if the list is invalid
+   */
+  public static TrustList parse(String text) {
+    SortedMap<PeerId, Participant> all = new TreeMap<>();
+    Set<Bytes> keys = new HashSet<>();
+    for (String line :
+        text.lines()
+            .map(it -> it.replaceFirst("#.*", "").strip())
+            .filter(it -> !it.isEmpty())
+            .toList()) {
+      Participant next = Participant.parse(line);
+      if (all.put(next.name(), next) != null || !keys.add(next.key())) {
+        throw new IllegalArgumentException(
+            "the name or the key of '%s' appears twice; give each participant its own"
+                .formatted(next.name()));
+      }
+    }
+    if (all.size() > MAX_PARTICIPANTS) {
+      throw new IllegalArgumentException(
+          "%d participants are too many; name up to %d".formatted(all.size(), MAX_PARTICIPANTS));
+    }
+    TrustList list = new TrustList(Collections.unmodifiableSortedMap(all));
+    ReplicaSet.checkSize(list.replicas().size());
+    return list;
+  }
+
+  public List<PeerId> replicas() {
+    return participants.values().stream()
+        .filter(it -> it.address().isPresent())
+        .map(Participant::name)
+        .toList();
+  }
+
+  /**
+   * Returns a group. Its id is a digest of the mesh's name, the group's name, and the replicas with
+   * their keys.
+   */
+  public ReplicaSet group(String meshName, String groupName) {
+    List<String> members =
+        replicas().stream().map(name -> participants.get(name).identity()).toList();
+    return new ReplicaSet(
+        Digests.of(new BinaryWriter(512).text(meshName).text(groupName).texts(members).done()),
+        replicas());
+  }
+
+  /** Returns the name, role and key of each participant. */
+  public List<String> identities() {
+    return participants.values().stream().map(Participant::identity).toList();
+  }
+
+  Optional<PeerId> ownerOf(Bytes key) {
+    return participants.values().stream()
+        .filter(it -> it.key().equals(key))
+        .map(Participant::name)
+        .findFirst();
+  }
+}

@@ -1,0 +1,79 @@
+package dev.mesh.task.service;
+
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.task.Agreement;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A task with an {@link Agreement}. The ledger keeps it as a task of the kind {@value #KIND}, whose
+ * handler submits the runs at the different peers.
+ */
+public record VerifiedTask(Terms terms, Bytes payload) {
+  public static final String KIND = "agree";
+
+  /** The handler fails, and is tried again, if the ledger does not answer it. */
+  private static final int RETRIES = 10;
+
+  /** The conditions that each run takes from the original task. */
+  record Terms(
+      String kind, Task.PeerChoice peer, int priority, int retries, Optional<Task.Limit> limit) {}
+
+  /** Returns the task that the ledger keeps in the place of {@code task}. */
+  static Task wrap(Task task) {
+    Task.Relations all = task.relations();
+    Terms terms = new Terms(task.kind(), task.peer(), task.priority(), task.retries(), all.limit());
+    return new Task(
+        task.id(),
+        KIND,
+        new BinaryWriter(256).bytes(JsonValues.write(terms)).bytes(task.payload()).done(),
+        Task.of(KIND).peer(),
+        task.priority(),
+        task.timing(),
+        new Task.Relations(
+            all.after(),
+            all.anyEnd(),
+            Optional.empty(),
+            all.group(),
+            all.notifyUrl(),
+            all.traceparent()),
+        RETRIES);
+  }
+
+  public static VerifiedTask of(TaskContext wrapped) {
+    BinaryReader in = new BinaryReader(Bytes.wrap(wrapped.payload()));
+    return new VerifiedTask(JsonValues.read(in.bytes(), Terms.class), in.bytes());
+  }
+
+  public Agreement agreement() {
+    return terms.peer().agreement().orElseThrow();
+  }
+
+  /** Returns one run, for a peer that has none yet. */
+  public Task run(String id, Set<PeerId> taken, Optional<Instant> deadline) {
+    List<String> avoided =
+        Stream.concat(terms.peer().avoided().stream(), taken.stream().map(PeerId::value))
+            .sorted()
+            .toList();
+    return new Task(
+        id,
+        terms.kind(),
+        payload,
+        new Task.PeerChoice(
+            terms.peer().capabilities(), terms.peer().placement(), avoided, Optional.empty()),
+        terms.priority(),
+        new Task.Timing(Optional.empty(), deadline),
+        new Task.Relations(
+            List.of(), false, terms.limit(), Optional.empty(), Optional.empty(), Optional.empty()),
+        terms.retries());
+  }
+}

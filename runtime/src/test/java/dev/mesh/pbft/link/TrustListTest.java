@@ -1,0 +1,147 @@
+package dev.mesh.pbft.link;
+
+import static dev.mesh.node.TestNode.assertHas;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.cli.client.Ports;
+import dev.mesh.node.TestNode;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.ReplicaSet;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TrustListTest {
+  private final List<SigningKey> keys = Stream.generate(SigningKey::generate).limit(5).toList();
+
+  @TempDir private Path folder;
+
+  private String lines(int... owners) {
+    return IntStream.of(owners)
+        .mapToObj(
+            i ->
+                TrustList.line("r" + i, "127.0.0.1:" + Ports.free(), keys.get(i).publicKey())
+                    + " # a comment\n")
+        .collect(Collectors.joining());
+  }
+
+  private static void assertRefused(String reason, String list) {
+    assertHas(reason, assertThrows(IllegalArgumentException.class, () -> TrustList.parse(list)));
+  }
+
+  @Test
+  void refusesAWrongSizeARepeatedKeyAndAMalformedLine() {
+    assertRefused("3f + 1 replicas, not 5", lines(0, 1, 2, 3, 4));
+    assertRefused("'twin' appears twice", lines(0, 1, 2) + lines(2).replaceFirst("r2", "twin"));
+    assertRefused("mesh keys trust", "a b c");
+  }
+
+  @Test
+  void theIdOfAGroupDependsOnMeshNameAndReplicasButNotOnAddresses() {
+    TrustList list = TrustList.parse(lines(0, 1, 2, 3));
+    assertEquals(list.group("m", "g"), TrustList.parse(lines(3, 2, 1, 0)).group("m", "g"));
+    for (ReplicaSet other :
+        List.of(
+            list.group("n", "g"),
+            list.group("m", "h"),
+            TrustList.parse(lines(0, 1, 2, 4)).group("m", "g"))) {
+      assertNotEquals(list.group("m", "g").groupId(), other.groupId());
+    }
+  }
+
+  @Test
+  void bothProvidersMakeAndAcceptTheSameSignatures() {
+    TrustList list = TrustList.parse(lines(0, 1, 2, 3));
+    PeerId signer = new PeerId("r0");
+    Bytes content = Bytes.utf8("content");
+    Ed25519 fast = new Ed25519(list, signer, keys.get(0));
+    Bytes signature = fast.sign(content);
+    for (Ed25519 provider :
+        List.of(fast, new Ed25519(list, signer, keys.get(0), Ed25519.jdkProvider()))) {
+      assertEquals(signature, provider.sign(content));
+      assertTrue(provider.isValid(signer, content, signature));
+      assertFalse(provider.isValid(signer, Bytes.utf8("other"), signature));
+      assertFalse(provider.isValid(new PeerId("r1"), content, signature));
+      assertFalse(provider.isValid(new PeerId("stranger"), content, signature));
+    }
+  }
+
+  @Test
+  void tlsConnectsOnlyTheOwnersOfListedKeys() throws Exception {
+    TrustList list = TrustList.parse(lines(0, 1, 2, 3));
+    PinnedTls honest = new PinnedTls(list, keys.get(0));
+    assertEquals(new PeerId("r1"), handshake(new PinnedTls(list, keys.get(1)), honest));
+    for (SigningKey key :
+        List.of(keys.get(4), new SigningKey(keys.get(4).privateKey(), keys.get(1).publicKey()))) {
+      PinnedTls impostor = new PinnedTls(list, key);
+      assertHas(
+          "SSLHandshakeException",
+          assertThrows(RuntimeException.class, () -> handshake(impostor, honest)));
+      assertHas(
+          "SSLHandshakeException",
+          assertThrows(RuntimeException.class, () -> handshake(honest, impostor)));
+    }
+  }
+
+  private static PeerId handshake(PinnedTls dialer, PinnedTls listener) throws Exception {
+    SSLEngine accepted = listener.newEngine(false);
+    EmbeddedChannel server = new EmbeddedChannel(new SslHandler(accepted));
+    EmbeddedChannel client = new EmbeddedChannel(new SslHandler(dialer.newEngine(true)));
+    while (!client.outboundMessages().isEmpty()) {
+      server.writeInbound(client.outboundMessages().remove());
+      while (!server.outboundMessages().isEmpty()) {
+        client.writeInbound(server.outboundMessages().remove());
+      }
+    }
+    return listener.peerOf(accepted);
+  }
+
+  @Test
+  void aPeerMakesAPrivateKeyAndStartsOnlyWithAListThatFitsIt() throws IOException {
+    assertHas(
+        "lacks the line 'r0 HOST:PORT",
+        assertThrows(RuntimeException.class, () -> start(lines(0, 1, 2, 3))));
+    assertEquals(
+        "rw-------",
+        PosixFilePermissions.toString(
+            Files.getPosixFilePermissions(folder.resolve(SigningKey.FILE))));
+    String own =
+        TestNode.command(0, "keys trust r0 127.0.0.1:%d --data=%s".formatted(Ports.free(), folder))
+            + "\n";
+    try (TestNode node = start(own + lines(1, 2, 3))) {
+      CompletionStage<?> alone = node.mesh().decisions().get("pbft-any");
+      assertHas(
+          "may still be applied",
+          assertThrows(CompletionException.class, alone.toCompletableFuture()::join));
+      assertHas("lacks the votes of [r1, r2, r3]", node.run(1, "status"));
+    }
+    assertHas(
+        "only add clients",
+        assertThrows(RuntimeException.class, () -> start(own + lines(1, 2, 4))));
+  }
+
+  private TestNode start(String list) throws IOException {
+    Path file = Files.writeString(folder.resolve("list"), list);
+    return TestNode.start(
+        folder,
+        "mesh { peer-name = r0, replication.call-timeout = 3s, pbft.trust-list = \"%s\" }"
+            .formatted(file));
+  }
+}
