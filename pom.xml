@@ -238,5 +238,15 @@
         <surefire.timeout>0</surefire.timeout>
       </properties>
     </profile>
+    <!-- pBFT beside lying replicas: mvn -Pbyzantine -pl protocols test -->
+    <profile>
+      <id>byzantine</id>
+      <properties>
+        <test>PbftSimulationTest</test>
+        <mesh.sim.factor>400</mesh.sim.factor>
+        <mesh.test.timeout>1 d</mesh.test.timeout>
+        <surefire.timeout>0</surefire.timeout>
+      </properties>
+    </profile>
   </profiles>
 </project>

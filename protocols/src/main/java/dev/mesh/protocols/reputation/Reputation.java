@@ -23,7 +23,7 @@ import java.util.TreeMap;
  *       so that this peer's own experience prevails in the end.
  * </ul>
  *
- * <p>Used by one thread at a time. Holds evidence about {@value #MAX_SUBJECTS} peers at most, and
+ * <p>Used by one thread at a time. Holds experience about {@value #MAX_SUBJECTS} peers at most, and
  * as many witnesses with {@value #MAX_OPINIONS} opinions each. Times are milliseconds of a
  * monotonic clock.
  */
@@ -45,7 +45,7 @@ public final class Reputation {
 
   private final PeerId self;
   private final ReputationSettings settings;
-  private final Map<PeerId, Evidence> evidence = new TreeMap<>();
+  private final Map<PeerId, Experience> experience = new TreeMap<>();
   private final Map<PeerId, Map<PeerId, Double>> opinionsByWitness = new TreeMap<>();
 
   public Reputation(PeerId self, ReputationSettings settings) {
@@ -61,13 +61,13 @@ public final class Reputation {
     if (subject.equals(self) || times < 1) {
       return;
     }
-    if (evidence.size() >= MAX_SUBJECTS && !evidence.containsKey(subject)) {
-      evidence.keySet().stream()
-          .min(Comparator.comparingLong(peer -> evidence.get(peer).lastSeen()))
-          .ifPresent(evidence::remove);
+    if (experience.size() >= MAX_SUBJECTS && !experience.containsKey(subject)) {
+      experience.keySet().stream()
+          .min(Comparator.comparingLong(peer -> experience.get(peer).lastSeen()))
+          .ifPresent(experience::remove);
     }
-    evidence
-        .computeIfAbsent(subject, peer -> new Evidence(now))
+    experience
+        .computeIfAbsent(subject, peer -> new Experience(now))
         .add(event, times, now, settings.halfLifeMillis());
   }
 
@@ -108,7 +108,7 @@ public final class Reputation {
   public Map<PeerId, Double> opinions(long now) {
     fade(now);
     Map<PeerId, Double> opinions = new TreeMap<>();
-    evidence.entrySet().stream()
+    experience.entrySet().stream()
         .sorted(Comparator.comparingLong(entry -> -entry.getValue().lastSeen()))
         .limit(settings.opinions())
         .forEach(
@@ -122,7 +122,7 @@ public final class Reputation {
   public Map<PeerId, Double> scores(long now) {
     fade(now);
     Map<PeerId, List<Opinion>> about = new TreeMap<>();
-    evidence.keySet().forEach(subject -> about.put(subject, new ArrayList<>()));
+    experience.keySet().forEach(subject -> about.put(subject, new ArrayList<>()));
     opinionsByWitness.forEach(
         (witness, told) ->
             told.forEach(
@@ -136,17 +136,17 @@ public final class Reputation {
   }
 
   private double score(PeerId subject, List<Opinion> opinions) {
-    Optional<Evidence> own = Optional.ofNullable(evidence.get(subject));
+    Optional<Experience> own = Optional.ofNullable(experience.get(subject));
     double total = opinions.stream().mapToDouble(Opinion::weight).sum();
     double hearsay = Math.min(total, MAX_HEARSAY);
     double median = opinions.isEmpty() ? NEUTRAL : median(opinions, total);
-    double good = own.map(Evidence::good).orElse(0.0) + median * hearsay;
-    double bad = own.map(Evidence::bad).orElse(0.0) + (1 - median) * hearsay;
-    return (Evidence.PRIOR + good) / (2 * Evidence.PRIOR + good + bad);
+    double good = own.map(Experience::good).orElse(0.0) + median * hearsay;
+    double bad = own.map(Experience::bad).orElse(0.0) + (1 - median) * hearsay;
+    return (Experience.PRIOR + good) / (2 * Experience.PRIOR + good + bad);
   }
 
   private void fade(long now) {
-    evidence.values().removeIf(it -> it.fade(now, settings.halfLifeMillis()).isForgotten());
+    experience.values().removeIf(it -> it.fade(now, settings.halfLifeMillis()).isForgotten());
   }
 
   /**
@@ -154,7 +154,7 @@ public final class Reputation {
    * witnesses could praise each other.
    */
   private double trust(PeerId witness) {
-    Evidence own = evidence.get(witness);
+    Experience own = experience.get(witness);
     return own == null ? NEUTRAL : own.score();
   }
 

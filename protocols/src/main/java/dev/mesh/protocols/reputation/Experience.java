@@ -9,11 +9,11 @@ import java.util.Map;
  * Ismail, The Beta Reputation System, 2002, §3). Both fade with time, so a score returns to neutral
  * if nothing new happens. Times are milliseconds of a monotonic clock.
  */
-final class Evidence {
+final class Experience {
   /** The good and the bad weight before any event, which give a neutral score. */
   static final double PRIOR = 1;
 
-  /** Evidence with less total weight is forgotten. */
+  /** Experience with less total weight is forgotten. */
   private static final double NEGLIGIBLE = 0.01;
 
   private static final class Counts {
@@ -40,7 +40,7 @@ final class Evidence {
   /** When the last event was seen. */
   private long lastSeen;
 
-  Evidence(long now) {
+  Experience(long now) {
     this.fadedAt = now;
     this.lastSeen = now;
   }
@@ -57,8 +57,8 @@ final class Evidence {
     held.add(event.isGood, weight);
   }
 
-  /** Fades the evidence up to now. Callers do this before they read anything. */
-  Evidence fade(long now, long halfLifeMillis) {
+  /** Fades the experience up to now. Callers do this before they read anything. */
+  Experience fade(long now, long halfLifeMillis) {
     if (now > fadedAt) {
       double left = Math.pow(0.5, (double) (now - fadedAt) / halfLifeMillis);
       counts.values().forEach(held -> held.fade(left));
