@@ -126,6 +126,14 @@ abstract class Attacker {
                 it.view(),
                 Collections.nCopies(world.group.quorum(), hidingAll(it.view()))));
         send(to, it);
+      } else if (message instanceof PrePrepare it && it.vote().view() > 0) {
+        Vote other =
+            new Vote(
+                Phase.PRE_PREPARE,
+                it.vote().view(),
+                it.vote().sequence(),
+                RequestBatch.NULL.digest());
+        send(to, new PrePrepare(sign(other), RequestBatch.NULL)); // whatever its NEW-VIEW says
       } else if (message instanceof CertifiedBatch it) {
         send(to, new CertifiedBatch(invent(it.certificate(), 0), RequestBatch.NULL));
       } else if (message instanceof Chunk it) {

@@ -4,13 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.CertifiedBatch;
 import dev.mesh.protocols.pbft.message.InvalidMessageException;
 import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.protocols.pbft.message.PbftCodec;
 import dev.mesh.protocols.pbft.message.PbftMessage;
+import dev.mesh.protocols.pbft.message.Phase;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Reply;
 import dev.mesh.protocols.pbft.message.Request;
+import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.Verifier;
 import dev.mesh.protocols.simulation.EventQueue;
 import dev.mesh.protocols.simulation.Network;
@@ -22,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
@@ -48,6 +52,7 @@ final class PbftSimulation {
   private final Map<PeerId, PbftClient<Integer>> clients = new TreeMap<>();
   private final Set<PeerId> left = new HashSet<>();
   private final Set<Integer> unanswered = new HashSet<>();
+  private BiPredicate<PeerId, PbftMessage> isWithheld = (to, message) -> false;
   private int calls;
   private boolean isHealed;
 
@@ -141,7 +146,7 @@ final class PbftSimulation {
     if (isHealed) {
       return;
     }
-    switch (random.below(10)) {
+    switch (random.below(16)) {
       case 0 -> random.pick(replicas).crash();
       case 1 -> restart(replicas);
       case 2 -> restart(random.sample(replicas, 2));
@@ -149,9 +154,26 @@ final class PbftSimulation {
       case 4 -> cutOff(random.sample(group.replicas(), 1 + random.below(group.weakQuorum())));
       case 5 -> drawSides();
       case 6 -> amnesiacs.forEach(Attacker.Amnesiac::strike);
+      case 7, 8, 9, 10, 11, 12 -> interruptAView();
       default -> heal();
     }
     events.after(random.below(600), this::disturb);
+  }
+
+  /**
+   * Lets batches get prepared or committed at a single replica, and then makes all timers expire.
+   */
+  private void interruptAView() {
+    heal();
+    Phase phase = random.pick(List.of(Phase.PREPARE, Phase.COMMIT));
+    PeerId favourite = random.pick(group.replicas());
+    isWithheld =
+        (to, message) ->
+            message instanceof CertifiedBatch
+                || (message instanceof SignedVote it
+                    && it.vote().phase() == phase
+                    && !to.equals(favourite));
+    events.after(2 * TICK_MILLIS, () -> replicas.forEach(SimulatedReplica::skipTimeOut));
   }
 
   private static void restart(List<SimulatedReplica> some) {
@@ -172,6 +194,7 @@ final class PbftSimulation {
   }
 
   private void heal() {
+    isWithheld = (to, message) -> false;
     network.heal();
     network.setFaults(0, 0, 10);
     replicas.forEach(SimulatedReplica::start);
@@ -239,7 +262,7 @@ final class PbftSimulation {
               });
     }
     for (SimulatedReplica replica : replicas) {
-      if (replica.id.equals(to)) {
+      if (replica.id.equals(to) && !isWithheld.test(to, message)) {
         replica.receive(from, message);
       }
     }

@@ -58,6 +58,17 @@ final class SimulatedReplica {
     return core.state;
   }
 
+  /**
+   * Lets the clock race until the replica wants the next view. The messages of that time are lost.
+   */
+  void skipTimeOut() {
+    for (int tick = 0;
+        core != null && tick < 8 * Pbft.TIMEOUT_TICKS && state().wantedView == state().view;
+        tick++) {
+      carryOut(core.onTick().stream().filter(it -> !(it instanceof PbftEffect.Send)).toList());
+    }
+  }
+
   private void tickLater() {
     unlessCrashed(
         PbftSimulation.TICK_MILLIS + world.random.below(5),
