@@ -14,10 +14,11 @@
     </license>
   </licenses>
 
-  <!-- Downward only: multi-jvm-tests -> runtime -> persistence -> protocols. -->
+  <!-- Downward only: multi-jvm-tests -> runtime -> persistence -> protocols, and runtime -> client. -->
   <modules>
     <module>protocols</module>
     <module>persistence</module>
+    <module>runtime/client</module>
     <module>runtime</module>
     <module>multi-jvm-tests</module>
   </modules>
@@ -31,6 +32,8 @@
     <pekko.version>1.7.0</pekko.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-multi-node.version>1.4.0</pekko-multi-node.version>
+    <!-- The version that Pekko uses. -->
+    <jackson.version>2.21.6</jackson.version>
     <netty.version>4.2.9.Final</netty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <logback.version>1.5.38</logback.version>
@@ -87,6 +90,7 @@
     <dependencies>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-protocols</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mesh</groupId><artifactId>mesh-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-bom_${scala.binary}</artifactId><version>${pekko.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_${scala.binary}</artifactId><version>${pekko-http.version}</version></dependency>

@@ -3,7 +3,7 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -3,8 +3,8 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.EventStream;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.EventStream;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.time.Instant;
@@ -44,7 +44,7 @@ final class EventsCommand implements Callable<Integer> {
     String path = "/v1/events?follow=" + follow + (after == null ? "" : "&after=" + after);
     EventStream stream = new EventStream(mesh.client(), path, this::print);
     if (follow) {
-      stream.follow(mesh.console());
+      stream.follow(mesh.console()::report);
     }
     try {
       stream.read();

@@ -3,7 +3,7 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;

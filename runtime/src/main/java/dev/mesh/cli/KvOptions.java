@@ -1,7 +1,7 @@
 package dev.mesh.cli;
 
 import dev.mesh.cli.client.CliException;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import picocli.CommandLine.Option;
 
 /** The option {@code --namespace} of the commands for the shared memory. */

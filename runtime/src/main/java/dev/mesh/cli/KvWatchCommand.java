@@ -3,8 +3,8 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.EventStream;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.EventStream;
+import dev.mesh.client.Urls;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,7 +28,7 @@ final class KvWatchCommand implements Runnable {
   @Override
   public void run() {
     String path = memory.path() + "?watch=true&prefix=" + Urls.encode(prefix);
-    new EventStream(mesh.client(), path, this::print).follow(mesh.console());
+    new EventStream(mesh.client(), path, this::print).follow(mesh.console()::report);
   }
 
   private void print(String event, ObjectNode data) {

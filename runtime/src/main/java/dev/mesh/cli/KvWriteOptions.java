@@ -1,7 +1,7 @@
 package dev.mesh.cli;
 
 import dev.mesh.cli.client.DurationConverter;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.time.Duration;
 import java.util.StringJoiner;
 import picocli.CommandLine.Option;

@@ -2,14 +2,14 @@ package dev.mesh.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -88,8 +88,8 @@ final class LeaveCommand implements Callable<Integer> {
         }
       }
       return true;
-    } catch (CliException e) {
-      return id.equals(answering) && e.exitCode() == ExitCode.NO_QUORUM;
+    } catch (ClientException e) {
+      return id.equals(answering) && ExitCode.of(e) == ExitCode.NO_QUORUM;
     }
   }
 }

@@ -23,6 +23,7 @@ import dev.mesh.cli.task.SubmitCommand;
 import dev.mesh.cli.task.TaskCommand;
 import dev.mesh.cli.task.TaskGroupCommand;
 import dev.mesh.cli.task.TasksCommand;
+import dev.mesh.client.ClientException;
 import dev.mesh.persistence.Failures;
 import java.io.PrintWriter;
 import picocli.CommandLine;
@@ -134,10 +135,9 @@ public final class Main implements Runnable {
 
   private static int reportFailure(
       Exception e, CommandLine command, CommandLine.ParseResult parseResult) {
-    command
-        .getErr()
-        .println("mesh: " + (e instanceof CliException ? e.getMessage() : Failures.describe(e)));
-    return e instanceof CliException known ? known.exitCode() : ExitCode.FAILED;
+    boolean isForUsers = e instanceof CliException || e instanceof ClientException;
+    command.getErr().println("mesh: " + (isForUsers ? e.getMessage() : Failures.describe(e)));
+    return ExitCode.of(e);
   }
 
   /** Reads the version that the build wrote into the jar. */

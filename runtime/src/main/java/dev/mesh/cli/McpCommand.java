@@ -4,13 +4,13 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import dev.mesh.mcp.MirroredHeaders;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -128,7 +128,7 @@ final class McpCommand implements Callable<Integer> {
     try {
       return Optional.of(client.callMcp(query, MirroredHeaders.of(request), message))
           .filter(answer -> !answer.isEmpty());
-    } catch (CliException | IllegalArgumentException e) {
+    } catch (ClientException | IllegalArgumentException e) {
       ObjectNode answer = Console.MAPPER.createObjectNode().put("jsonrpc", "2.0");
       answer.putObject("error").put("code", INTERNAL_ERROR).put("message", e.getMessage());
       return Optional.ofNullable(request.get("id")).map(id -> answer.set("id", id).toString());

@@ -3,13 +3,13 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +74,7 @@ final class StatusCommand implements Callable<Integer> {
   private static JsonNode getIfPossible(MeshClient client, String path) {
     try {
       return client.get(path);
-    } catch (CliException e) {
+    } catch (ClientException e) {
       return MissingNode.getInstance();
     }
   }

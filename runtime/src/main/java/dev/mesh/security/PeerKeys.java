@@ -2,6 +2,8 @@ package dev.mesh.security;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.mesh.client.KeyFile;
+import dev.mesh.client.KeyFileException;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import java.io.IOException;

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.Credentials;
-import dev.mesh.cli.client.MeshClient;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import dev.mesh.node.TestNode;
 import io.modelcontextprotocol.client.McpClient;
 import io.modelcontextprotocol.client.McpSyncClient;

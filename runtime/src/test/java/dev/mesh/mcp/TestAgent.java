@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.MeshClient;
+import dev.mesh.client.MeshClient;
 import dev.mesh.http.body.Json;
 import dev.mesh.node.TestNode;
 

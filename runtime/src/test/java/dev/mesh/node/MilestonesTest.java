@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Credentials;
-import dev.mesh.cli.client.MeshClient;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

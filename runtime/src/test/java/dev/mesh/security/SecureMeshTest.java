@@ -9,11 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.cli.client.CliException;
-import dev.mesh.cli.client.Credentials;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.cli.security.KeyFolder;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.KeyFile;
+import dev.mesh.client.MeshClient;
 import dev.mesh.mcp.TestAgent;
 import dev.mesh.node.NodeException;
 import dev.mesh.node.TestNode;
@@ -95,7 +96,7 @@ class SecureMeshTest {
   }
 
   private static void assertRefused(String reason, Executable request) {
-    assertHas(reason, assertThrows(CliException.class, request).getMessage());
+    assertHas(reason, assertThrows(ClientException.class, request).getMessage());
   }
 
   @Test

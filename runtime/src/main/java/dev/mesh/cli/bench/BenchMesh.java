@@ -1,12 +1,12 @@
 package dev.mesh.cli.bench;
 
 import dev.mesh.cli.client.CliException;
-import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.security.KeyFolder;
+import dev.mesh.client.Credentials;
 import dev.mesh.persistence.Failures;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -4,12 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -193,7 +194,7 @@ final class FailoverRun {
       }
       try {
         client.postLines("/v1/tasks", tasks);
-      } catch (CliException e) {
+      } catch (ClientException e) {
         // Expected while the ledger moves away from the failed peer.
       }
       Pause.millis(LOAD_PAUSE_MILLIS);

@@ -1,12 +1,12 @@
 package dev.mesh.cli.bench;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Credentials;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -80,7 +80,7 @@ final class RestartLoad implements AutoCloseable {
       long start = System.nanoTime();
       try {
         operate(kind, numbers.incrementAndGet());
-      } catch (CliException e) {
+      } catch (ClientException e) {
         counter.failures.incrementAndGet();
       }
       counter.longestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);

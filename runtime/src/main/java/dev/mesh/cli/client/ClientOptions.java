@@ -1,6 +1,8 @@
 package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package dev.mesh.cli.client;
 
+import dev.mesh.client.ClientException;
+
 /** The exit codes of all commands. Scripts rely on these numbers. */
 public final class ExitCode {
   public static final int DONE = 0;
@@ -15,4 +17,17 @@ public final class ExitCode {
   public static final int SOME_FAILED = 5;
 
   private ExitCode() {}
+
+  /** Returns the code with which a failure ends a command. */
+  public static int of(Exception failure) {
+    if (failure instanceof ClientException request) {
+      return switch (request.reason()) {
+        case INVALID -> WRONG_USAGE;
+        case UNAVAILABLE -> NO_QUORUM;
+        case TIMED_OUT -> TIMED_OUT;
+        case NOT_FOUND, FAILED -> FAILED;
+      };
+    }
+    return failure instanceof CliException known ? known.exitCode() : FAILED;
+  }
 }

@@ -2,6 +2,9 @@ package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -108,7 +111,7 @@ public final class Job {
    * Runs the tasks and returns when each has ended, was refused or is lost.
    *
    * @param tasks each with an {@code id}
-   * @throws CliException if no peer answers any more
+   * @throws ClientException if no peer answers any more
    */
   public void run(Iterator<ObjectNode> tasks) {
     follow(
@@ -129,8 +132,8 @@ public final class Job {
             try {
               submit(() -> client.post(path(id) + "/retry", Console.MAPPER.createObjectNode()));
               accepted(id);
-            } catch (CliException e) {
-              if (e.exitCode() != ExitCode.FAILED) {
+            } catch (ClientException e) {
+              if (ExitCode.of(e) != ExitCode.FAILED) {
                 throw e;
               }
               end(id, () -> listener.lost(id, e.getMessage())); // no longer kept, for example
@@ -172,7 +175,7 @@ public final class Job {
               try {
                 client.delete(path(id));
                 cancelled.incrementAndGet();
-              } catch (CliException e) {
+              } catch (ClientException e) {
                 // the mesh has not accepted the task, or no peer answers
               }
             });
@@ -226,7 +229,7 @@ public final class Job {
   /**
    * Checks that the job still follows its tasks. Call it now and then while you wait for their end.
    *
-   * @throws CliException if the job has given up, for example because no peer answers
+   * @throws ClientException if the job has given up, for example because no peer answers
    */
   public void checkFailure() {
     if (failure.get() != null) {

@@ -2,6 +2,9 @@ package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigValueFactory;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.net.URI;
@@ -197,7 +200,7 @@ public final class LocalMesh {
     try {
       JsonNode health = member.client().get("/v1/health");
       return health.path("status").asText().equals("ok");
-    } catch (CliException e) {
+    } catch (ClientException e) {
       return false;
     }
   }

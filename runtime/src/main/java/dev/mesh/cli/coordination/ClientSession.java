@@ -6,9 +6,10 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import dev.mesh.lock.SessionClock;
 import dev.mesh.persistence.Durations;
 import dev.mesh.protocols.locks.SessionLease;
@@ -60,9 +61,9 @@ final class ClientSession implements AutoCloseable {
       try {
         Pause.millis(lease.renewalIntervalMillis());
         renew(client);
-      } catch (CliException e) {
+      } catch (ClientException | CliException e) {
         isRefused =
-            e.exitCode() == ExitCode.FAILED; // after other failures, the next peer may answer
+            ExitCode.of(e) == ExitCode.FAILED; // after other failures, the next peer may answer
       }
     }
   }
@@ -102,7 +103,7 @@ final class ClientSession implements AutoCloseable {
     renewals.interrupt();
     try {
       client.delete(path());
-    } catch (CliException e) {
+    } catch (ClientException e) {
       // the session ends by itself
     }
   }

@@ -6,10 +6,11 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
@@ -139,8 +140,8 @@ public final class LockCommand implements Callable<Integer> {
                 Duration.ZERO)
             .path("token")
             .asText();
-      } catch (CliException e) {
-        if (e.exitCode() == ExitCode.WRONG_USAGE || nextWait(startNanos).isZero()) {
+      } catch (ClientException e) {
+        if (ExitCode.of(e) == ExitCode.WRONG_USAGE || nextWait(startNanos).isZero()) {
           throw e;
         }
         checkAlive(session);

@@ -1,11 +1,11 @@
 package dev.mesh.cli.demo;
 
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Credentials;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.LocalMesh;
-import dev.mesh.cli.client.MeshClient;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

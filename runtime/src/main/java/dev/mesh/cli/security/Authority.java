@@ -1,10 +1,13 @@
 package dev.mesh.cli.security;
 
-import dev.mesh.security.KeyFile;
+import dev.mesh.client.KeyFile;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.security.*;
 import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;

@@ -2,8 +2,8 @@ package dev.mesh.cli.security;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.KeyFile;
 import dev.mesh.protocols.Names;
-import dev.mesh.security.KeyFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

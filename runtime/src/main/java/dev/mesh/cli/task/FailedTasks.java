@@ -1,8 +1,8 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.cli.client.MeshClient;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

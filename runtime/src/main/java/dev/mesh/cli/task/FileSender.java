@@ -3,9 +3,10 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.io.InputStream;
@@ -127,7 +128,7 @@ final class FileSender {
     for (int i = 0; i < chunks; i++) {
       try {
         client.delete(path(id, i));
-      } catch (CliException e) {
+      } catch (ClientException e) {
         return; // the chunks expire; a repeated request finds them deleted
       }
     }

@@ -3,7 +3,7 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;

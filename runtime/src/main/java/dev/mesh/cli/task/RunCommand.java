@@ -8,9 +8,10 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Job;
-import dev.mesh.cli.client.MeshClient;
 import dev.mesh.cli.client.OnSignal;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -135,7 +136,7 @@ public final class RunCommand implements Callable<Integer> {
     }
     try {
       mark(client, name, "end");
-    } catch (CliException e) {
+    } catch (ClientException e) {
       mesh.console().report("mesh: the job has no report: " + e.getMessage());
     }
     report.finish(name);

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Table;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.util.List;
 import java.util.UUID;
 import picocli.CommandLine.Command;

@@ -3,7 +3,7 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.TaskText;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -7,7 +7,7 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.MeshClient;
+import dev.mesh.client.MeshClient;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package dev.mesh.cli.task;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.Urls;
+import dev.mesh.client.Urls;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,6 +1,7 @@
 package dev.mesh.pbft.link;
 
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.client.KeyFile;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
@@ -8,7 +9,6 @@ import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.security.KeyFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import dev.mesh.http.FakePeer;
 import dev.mesh.task.TasksException;
 import java.net.URI;
@@ -125,9 +128,9 @@ class JobTest {
                 })
             .iterator();
     Duration brief = Duration.ofMillis(300);
-    CliException failure =
-        assertThrows(CliException.class, () -> new Job(client(brief), brief, record).run(tasks));
-    assertEquals(ExitCode.NO_QUORUM, failure.exitCode());
+    ClientException failure =
+        assertThrows(ClientException.class, () -> new Job(client(brief), brief, record).run(tasks));
+    assertEquals(ExitCode.NO_QUORUM, ExitCode.of(failure));
     assertTrue(record.ended.size() <= Job.MAX_OPEN);
   }
 

@@ -1,12 +1,10 @@
-package dev.mesh.security;
+package dev.mesh.client;
 
-import dev.mesh.persistence.Failures;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.*;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
@@ -59,7 +57,7 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw new KeyFileException(
           "cannot use the key file '%s' (%s); make one with 'mesh keys init' or 'mesh keys issue'"
-              .formatted(file, Failures.describe(e)));
+              .formatted(file, Causes.describe(e)));
     }
   }
 
@@ -152,7 +150,7 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
       context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException | IOException e) {
-      throw new KeyFileException("this JDK cannot use the keys: " + Failures.describe(e));
+      throw new KeyFileException("this JDK cannot use the keys: " + Causes.describe(e));
     }
   }
 

@@ -1,10 +1,9 @@
-package dev.mesh.cli.client;
-
-import static dev.mesh.cli.client.Console.MAPPER;
+package dev.mesh.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.persistence.Failures;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mesh.client.ClientException.Reason;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,8 +28,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -38,17 +35,15 @@ import javax.net.ssl.SSLHandshakeException;
  * client tries the next one, and repeats this until the retry time-out ({@code patience}) expires.
  *
  * <p>Requests must therefore be safe to repeat. Submitting a task is safe to repeat, because the
- * client chooses the id. For other writes use {@link #write}. Failures are {@link CliException}s
- * with a matching exit code. Thread-safe.
+ * client chooses the id. For other writes use {@link #write}. Failures are {@link ClientException}s
+ * with a matching reason. Thread-safe.
  */
 public final class MeshClient {
+  static final ObjectMapper MAPPER = new ObjectMapper();
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
   private static final long PAUSE_MILLIS = 200;
   private static final Set<Integer> RETRIED_STATUS = Set.of(429, 503);
-
-  /** The JDK's message for a connection that the server closed. */
-  private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
 
   private static final String MCP = "/mcp?";
   private static final String JSON = "application/json";
@@ -143,8 +138,8 @@ public final class MeshClient {
     String text = send(new Call("POST", path, Duration.ZERO, NDJSON, content));
     List<JsonNode> answers = text.lines().map(MeshClient::json).toList();
     if (answers.size() != lines.size()) {
-      throw new CliException(
-          ExitCode.FAILED,
+      throw new ClientException(
+          Reason.FAILED,
           "the peer sent %d answers to %d lines".formatted(answers.size(), lines.size()));
     }
     return answers;
@@ -233,14 +228,14 @@ public final class MeshClient {
           throw failure.alone();
         }
       } catch (HttpTimeoutException e) {
-        failure = timeout(peers.get(peer), e);
+        failure = Failure.timeout(peers.get(peer), e);
         failIfSent(call, e instanceof HttpConnectTimeoutException, failure);
       } catch (IOException e) {
-        failure = unreachable(peers.get(peer), e);
+        failure = Failure.unreachable(peers.get(peer), e);
         failIfSent(
             call, e instanceof ConnectException || e instanceof SSLHandshakeException, failure);
       } catch (InterruptedException e) {
-        throw Pause.interrupted();
+        throw ClientException.interrupted();
       }
       current.compareAndSet(peer, (peer + 1) % peers.size());
       round.add(failure);
@@ -249,8 +244,16 @@ public final class MeshClient {
           throw Failure.together(round);
         }
         round.clear();
-        Pause.millis(PAUSE_MILLIS);
+        pause();
       }
+    }
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(PAUSE_MILLIS);
+    } catch (InterruptedException e) {
+      throw ClientException.interrupted();
     }
   }
 
@@ -264,8 +267,8 @@ public final class MeshClient {
   /** Fails if a write must not be repeated and the peer may have received it. */
   private static void failIfSent(Call call, boolean unconnected, Failure failure) {
     if (!call.repeatable() && !unconnected) {
-      throw new CliException(
-          ExitCode.TIMED_OUT,
+      throw new ClientException(
+          Reason.TIMED_OUT,
           "%s: %s; the write may have taken effect: read before you try again"
               .formatted(failure.peer(), failure.why()));
     }
@@ -280,33 +283,6 @@ public final class MeshClient {
     call.headers().forEach(request::header);
     token.ifPresent(secret -> request.header("Authorization", "Bearer " + secret));
     return request.build();
-  }
-
-  private static Failure timeout(URI peer, HttpTimeoutException e) {
-    return e instanceof HttpConnectTimeoutException
-        ? unreachable(peer, e)
-        : new Failure(
-            peer, ExitCode.TIMED_OUT, "no answer in time; the request may have taken effect", "");
-  }
-
-  private static Failure unreachable(URI peer, IOException e) {
-    if (e instanceof SSLException) {
-      return new Failure(
-          peer,
-          ExitCode.NO_QUORUM,
-          "TLS has failed (%s)".formatted(Failures.describe(e).replaceAll(".*Exception: ", "")),
-          "name the mesh's ca.pem with --keys, and use a host that the peer's certificate lists");
-    }
-    return new Failure(
-        peer,
-        ExitCode.NO_QUORUM,
-        "no peer answers ("
-            + Failures.describe(e).replace(CONNECTION_CLOSED, "the connection was closed")
-            + ")",
-        "start one with 'mesh up' or name another with --mesh"
-            + (e instanceof ConnectException || peer.getScheme().equals("https")
-                ? ""
-                : "; a secure peer needs https and --keys"));
   }
 
   /**
@@ -332,13 +308,14 @@ public final class MeshClient {
               .formatted(response.uri(), response.statusCode());
     }
     boolean full = problem.path("error").asText().equals("full");
-    int exitCode =
+    Reason reason =
         switch (response.statusCode()) {
-          case 400, 413 -> full ? ExitCode.FAILED : ExitCode.WRONG_USAGE;
-          case 503 -> ExitCode.NO_QUORUM;
-          default -> ExitCode.FAILED;
+          case 400, 413 -> full ? Reason.FAILED : Reason.INVALID;
+          case 404 -> problem.has("error") ? Reason.NOT_FOUND : Reason.FAILED;
+          case 503 -> Reason.UNAVAILABLE;
+          default -> Reason.FAILED;
         };
-    return new Failure(peer, exitCode, message, "");
+    return new Failure(peer, reason, message, "");
   }
 
   private static byte[] readAll(InputStream body) {
@@ -353,36 +330,8 @@ public final class MeshClient {
     try {
       return MAPPER.readTree(text);
     } catch (JsonProcessingException e) {
-      throw new CliException(
-          ExitCode.FAILED, "the answer is not JSON; does --mesh name a peer's HTTP address?");
-    }
-  }
-
-  /**
-   * Why a peer has not fulfilled a request.
-   *
-   * @param remedy what the user can do; empty if {@code why} says it
-   */
-  private record Failure(URI peer, int exitCode, String why, String remedy) {
-    CliException alone() {
-      return new CliException(exitCode, remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy);
-    }
-
-    /**
-     * Combines the failures of all peers. The exit code is that of a peer that answered, if any.
-     */
-    static CliException together(List<Failure> failures) {
-      Failure main =
-          failures.stream().filter(it -> it.remedy().isEmpty()).findFirst().orElse(failures.get(0));
-      if (failures.size() == 1) {
-        return main.alone();
-      }
-      String each =
-          failures.stream()
-              .map(it -> "\n  " + it.peer() + ": " + it.why())
-              .collect(Collectors.joining());
-      String remedy = main.remedy().isEmpty() ? "" : "\n" + main.remedy();
-      return new CliException(main.exitCode(), "all peers failed:" + each + remedy);
+      throw new ClientException(
+          Reason.FAILED, "the answer is not JSON; does --mesh name a peer's HTTP address?");
     }
   }
 

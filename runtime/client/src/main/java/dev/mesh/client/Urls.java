@@ -1,4 +1,4 @@
-package dev.mesh.cli.client;
+package dev.mesh.client;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-package dev.mesh.cli.client;
+package dev.mesh.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -59,7 +59,7 @@ class MeshClientTest {
   @Test
   void doesNotRepeatAWriteThatAStoppingServerInterrupted() {
     firstAnswer = "The server is shutting down.";
-    assertThrows(CliException.class, this::write);
+    assertThrows(ClientException.class, this::write);
     assertEquals(1, requests.get());
   }
 }

@@ -1,9 +1,9 @@
-package dev.mesh.cli.client;
+package dev.mesh.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.persistence.Failures;
+import dev.mesh.client.ClientException.Reason;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +11,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Reads server-sent events from a peer. After a broken connection, continues after the last event.
@@ -41,7 +42,7 @@ public final class EventStream {
    *
    * @return whether the stream had any content
    * @throws IOException if the connection broke; the listener has received all events before that
-   * @throws CliException if the peer reports an error, or no peer answers
+   * @throws ClientException if the peer reports an error, or no peer answers
    */
   public boolean read() throws IOException {
     Map<String, String> headers = lastId.isEmpty() ? Map.of() : Map.of("Last-Event-ID", lastId);
@@ -58,18 +59,18 @@ public final class EventStream {
   }
 
   /** Reads events for ever. Connects again after each break, and fails when no peer answers. */
-  public void follow(Console console) {
+  public void follow(Consumer<String> onBreak) {
     boolean hasContent = true;
     while (hasContent) {
       try {
         hasContent = read();
       } catch (IOException e) {
-        console.report(
-            "mesh: the connection broke (%s); connecting again".formatted(Failures.describe(e)));
+        onBreak.accept(
+            "mesh: the connection broke (%s); connecting again".formatted(Causes.describe(e)));
       }
     }
-    throw new CliException(
-        ExitCode.NO_QUORUM, "the peer closes each stream at once; name another peer with --mesh");
+    throw new ClientException(
+        Reason.UNAVAILABLE, "the peer closes each stream at once; name another peer with --mesh");
   }
 
   private void readLine(String line) {
@@ -80,7 +81,7 @@ public final class EventStream {
     } else if (line.startsWith(DATA)) {
       ObjectNode data = parse(line.substring(DATA.length()));
       if (event.equals("error")) {
-        throw new CliException(ExitCode.FAILED, data.path("message").asText());
+        throw new ClientException(Reason.FAILED, data.path("message").asText());
       }
       listener.accept(event, data);
     }
@@ -88,13 +89,13 @@ public final class EventStream {
 
   private static ObjectNode parse(String json) {
     try {
-      JsonNode data = Console.MAPPER.readTree(json);
+      JsonNode data = MeshClient.MAPPER.readTree(json);
       if (data instanceof ObjectNode object) {
         return object;
       }
     } catch (JsonProcessingException e) {
-      throw new CliException(ExitCode.FAILED, "the answer is not JSON: " + e.getOriginalMessage());
+      throw new ClientException(Reason.FAILED, "the answer is not JSON: " + e.getOriginalMessage());
     }
-    throw new CliException(ExitCode.FAILED, "the answer is not an event: " + json);
+    throw new ClientException(Reason.FAILED, "the answer is not an event: " + json);
   }
 }

@@ -1,6 +1,5 @@
-package dev.mesh.cli.client;
+package dev.mesh.client;
 
-import dev.mesh.security.KeyFile;
 import java.nio.file.Path;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;

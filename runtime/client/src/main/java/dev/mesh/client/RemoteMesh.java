@@ -1,0 +1,100 @@
+package dev.mesh.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.ClientException.Reason;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The tasks and the shared memory of a mesh. Calls block, and fail with {@link ClientException}.
+ * Thread-safe.
+ */
+public record RemoteMesh(MeshClient client) {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Set<String> OPEN = Set.of("queued", "awarded", "running");
+
+  /**
+   * Uses these peers in turn, without a token. For a secure mesh, give a {@link MeshClient} to the
+   * constructor.
+   */
+  public static RemoteMesh at(String... urls) {
+    return new RemoteMesh(
+        new MeshClient(Stream.of(urls).map(URI::create).toList(), Credentials.NONE, PATIENCE));
+  }
+
+  /** Submits a task, and returns its id once a majority has stored it. */
+  public String submit(String kind, byte[] payload) {
+    String id = UUID.randomUUID().toString();
+    client.post(
+        "/v1/tasks",
+        MeshClient.MAPPER
+            .createObjectNode()
+            .put("id", id)
+            .put("kind", kind)
+            .put("payloadBase64", payload));
+    return id;
+  }
+
+  /**
+   * Waits for the result of a task. Fails if the task ends without one, or is still open after
+   * {@code timeout}.
+   */
+  public byte[] awaitResult(String id, Duration timeout) {
+    long startNanos = System.nanoTime();
+    for (Duration rest = timeout;
+        !rest.isNegative();
+        rest = timeout.minusNanos(System.nanoTime() - startNanos)) {
+      Duration wait = Collections.min(List.of(rest, PATIENCE));
+      JsonNode task = client.get("/v1/tasks/" + Urls.encode(id) + "?wait=" + wait, wait);
+      if (!OPEN.contains(task.path("status").asText())) {
+        return resultOf(task);
+      }
+    }
+    throw new ClientException(
+        Reason.TIMED_OUT,
+        "task '%s' is still open after %s; wait again, or cancel it".formatted(id, timeout));
+  }
+
+  private static byte[] resultOf(JsonNode task) {
+    if (task.has("resultBase64")) {
+      return Base64.getDecoder().decode(task.path("resultBase64").asText());
+    } else if (task.has("result")) {
+      return task.path("result").asText().getBytes(UTF_8);
+    }
+    String error = task.has("error") ? ": " + task.path("error").asText() : "";
+    throw new ClientException(
+        Reason.FAILED,
+        "task '%s' has ended as %s%s"
+            .formatted(task.path("id").asText(), task.path("status").asText(), error));
+  }
+
+  /** Reads a value of the shared memory, linearizably. */
+  public Optional<byte[]> get(String namespace, String key) {
+    try {
+      return Optional.of(client.read(path(namespace, key)).body());
+    } catch (ClientException e) {
+      if (e.reason() != Reason.NOT_FOUND) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** Writes a value at most once, and returns its version. */
+  public long put(String namespace, String key, byte[] value) {
+    return client.writeForJson("PUT", path(namespace, key), value).path("version").asLong();
+  }
+
+  private static String path(String namespace, String key) {
+    return "/v1/memory/" + Urls.encode(namespace) + "/" + Urls.encode(key);
+  }
+}

@@ -1,0 +1,6 @@
+/**
+ * A client for programs that are not peers. It speaks HTTP, and needs only the JDK and Jackson.
+ * Begin with {@link dev.mesh.client.RemoteMesh} for tasks and the shared memory, or {@link
+ * dev.mesh.client.MeshClient} for any other route.
+ */
+package dev.mesh.client;
