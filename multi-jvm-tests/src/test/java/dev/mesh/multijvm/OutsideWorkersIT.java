@@ -5,16 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.multijvm.support.Programs;
 import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import dev.mesh.testkit.TestPeer;
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,11 +38,6 @@ class OutsideWorkersIT {
         new ProcessBuilder(all).redirectErrorStream(true).redirectOutput(log.toFile()).start());
   }
 
-  private static boolean isInstalled(String program) {
-    return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-        .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
-  }
-
   private static void submit(MeshClient mesh, String id, String kind, String payload) {
     assertEquals(202, mesh.submit(MeshClient.task(id, kind, payload)).status());
   }
@@ -58,7 +53,7 @@ class OutsideWorkersIT {
   void programsInOtherLanguagesRunTasks(MeshCluster peers, @TempDir Path folder)
       throws IOException {
     assumeTrue(
-        Stream.of("python3", "curl", "jq").allMatch(OutsideWorkersIT::isInstalled),
+        Stream.of("python3", "curl", "jq").map(Programs::find).allMatch(Optional::isPresent),
         "python3, curl or jq is not installed");
     MeshClient mesh = peers.peer(0).client();
     submit(mesh, "lost", "reverse", "abc");

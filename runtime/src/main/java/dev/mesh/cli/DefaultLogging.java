@@ -14,17 +14,19 @@ import org.slf4j.Logger;
 /**
  * The default logging of launched peers: the mesh's messages and the libraries' warnings, on
  * standard error. With {@code MESH_LOG_FORMAT=json} in the environment, each line is a JSON object.
- * Client commands log nothing. Users may replace it with a file of their own, like {@code
- * config/logback.xml}.
+ * Client commands log nothing. Users may replace this configuration with their own file, like
+ * {@code config/logback.xml}.
  *
- * <p>Logback finds this class as a service, also in applications that embed a peer. In such
- * applications, the class does nothing. The configuration is in Java, because Logback loads
+ * <p>Logback loads this class through ServiceLoader, even in applications that embed a peer. In
+ * such applications, the class does nothing. The configuration is in Java, because Logback loads
  * hundreds of classes to read XML.
  */
 public final class DefaultLogging extends ContextAwareBase implements Configurator {
   private static volatile boolean enabled;
 
-  /** Uses this configuration in this process. Call it before the first logger is created. */
+  /**
+   * Enables this configuration for the process. Must be called before the first logger is created.
+   */
   static void enable() {
     enabled = true;
   }
@@ -76,7 +78,7 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     // These loggers warn of clients' mistakes, and of a feature that the tools do not use.
     loggers.getLogger("io.modelcontextprotocol").setLevel(Level.ERROR);
     loggers.getLogger("io.modelcontextprotocol.modern.server.McpServer").setLevel(Level.WARN);
-    // "mesh up" reports a port that is in use.
+    // This logger reports a port in use, which "mesh up" already does.
     loggers.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
     // This logger warns that there is no default plugin, which the mesh does not need.
     loggers.getLogger("org.apache.pekko.persistence.Persistence").setLevel(Level.ERROR);

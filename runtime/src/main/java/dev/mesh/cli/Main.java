@@ -11,6 +11,9 @@ import dev.mesh.cli.coordination.LocksCommand;
 import dev.mesh.cli.coordination.ProposeCommand;
 import dev.mesh.cli.coordination.VoteCommand;
 import dev.mesh.cli.demo.DemoCommand;
+import dev.mesh.cli.operations.BackupCommand;
+import dev.mesh.cli.operations.DoctorCommand;
+import dev.mesh.cli.operations.RestoreCommand;
 import dev.mesh.cli.security.KeysCommand;
 import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.task.CancelCommand;
@@ -82,6 +85,9 @@ import picocli.CommandLine.Spec;
       DrainCommand.class,
       LeaveCommand.class,
       ForgetCommand.class,
+      DoctorCommand.class,
+      BackupCommand.class,
+      RestoreCommand.class,
       KeysCommand.class,
       TokenCommand.class,
       McpCommand.class,

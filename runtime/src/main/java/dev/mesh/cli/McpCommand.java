@@ -26,15 +26,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code mesh mcp}: passes MCP messages between standard input and output and a peer's {@code
- * /mcp}.
+ * {@code mesh mcp}: forwards MCP messages from standard input to a peer's {@code /mcp}, and prints
+ * the answers.
  */
 @Command(
     name = "mcp",
     mixinStandardHelpOptions = true,
     description = "Serve an AI agent on standard input and output, by the Model Context Protocol.")
 final class McpCommand implements Callable<Integer> {
-  /** The maximum number of requests under way. Further lines stay unread until one is answered. */
+  /**
+   * The maximum number of requests under way. At this limit, reading pauses until a request is
+   * answered.
+   */
   private static final int MAX_REQUESTS = 64;
 
   private static final Duration PATIENCE = Duration.ofSeconds(5);
@@ -99,7 +102,7 @@ final class McpCommand implements Callable<Integer> {
               "mesh-mcp")
           .start();
     }
-    places.acquire(MAX_REQUESTS); // all requests are answered
+    places.acquire(MAX_REQUESTS); // waits until all requests are answered
     if (hasRandomName()) { // nobody will come back under this name
       forward(client, member + ALL_TOOLS, LEAVE);
     }

@@ -9,7 +9,6 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.EventJson;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,12 +16,16 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.stream.BoundedSourceQueue;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
@@ -33,12 +36,31 @@ import org.apache.pekko.util.ByteString;
  * how many events were dropped before they could be sent.
  */
 final class EventRoutes extends AllDirectives {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-
   private final MeshEvents events;
 
-  EventRoutes(MeshEvents events) {
+  /** Each open stream waits on one of these, so an idle stream does no work. */
+  private final Set<BoundedSourceQueue<Done>> wakeUps = ConcurrentHashMap.newKeySet();
+
+  EventRoutes(MeshEvents events, Executor executor) {
     this.events = events;
+    events.subscribe(
+        event -> {
+          if (!wakeUps.isEmpty()) {
+            executor.execute(() -> wakeUps.forEach(it -> it.offer(Done.done())));
+          }
+        });
+  }
+
+  /** Returns a source with one element at once, and at least one more after each event. */
+  private Source<Done, NotUsed> news() {
+    return Source.<Done>queue(1)
+        .watchTermination(
+            (queue, ended) -> {
+              wakeUps.add(queue);
+              ended.whenComplete((done, failure) -> wakeUps.remove(queue));
+              queue.offer(Done.done());
+              return NotUsed.notUsed();
+            });
   }
 
   Route route() {
@@ -67,9 +89,7 @@ final class EventRoutes extends AllDirectives {
     Reader reader = new Reader(after);
     return ServerSentEvents.response(
         follow(query.getOrDefault("follow", "true"))
-            ? Source.tick(Duration.ZERO, POLL_INTERVAL, reader)
-                .mapConcat(Reader::readNew)
-                .mapMaterializedValue(timer -> NotUsed.notUsed())
+            ? news().mapConcat(any -> reader.readNew())
             : Source.from(reader.readNew()));
   }
 
@@ -97,6 +117,7 @@ final class EventRoutes extends AllDirectives {
     }
 
     List<ByteString> readNew() {
+      long latestBefore = events.latestId();
       MeshEvents.Batch batch =
           lastId.isPresent() ? events.after(lastId.getAsLong()) : events.recent();
       List<ByteString> lines = new ArrayList<>();
@@ -111,7 +132,7 @@ final class EventRoutes extends AllDirectives {
         lastId = OptionalLong.of(event.id());
       }
       if (lastId.isEmpty()) {
-        lastId = OptionalLong.of(events.latestId());
+        lastId = OptionalLong.of(latestBefore);
       }
       return lines;
     }

@@ -34,7 +34,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   <li>{@code /v1/consensus}: {@link ConsensusRoutes}
  *   <li>{@code /v1/events}: {@link EventRoutes}
  *   <li>{@code /v1/tokens}: {@link TokenRoutes}
+ *   <li>{@code /v1/backups}: {@link BackupRoutes}
  *   <li>{@code /mcp}: {@link McpRoute}
+ *   <li>{@code /}: {@link PageRoutes}, fed by {@code /v1/live}: {@link LiveRoutes}
  * </ul>
  *
  * <p>To add a route, write it in the class of its group, or write a new class and list it in {@link
@@ -66,12 +68,16 @@ final class MeshRoutes extends AllDirectives {
   Route route() {
     Route version1 = concat(adminRoutes(), access.changesNeed(Role.WORK, workRoutes()));
     McpRoute mcp = new McpRoute(mesh, bodies); // each tool checks the role that it needs
+    LiveRoutes live =
+        new LiveRoutes(pathPrefix("v1", () -> version1).seal(rejections(), failures()), system);
     return metrics.timed(
         concat(
+                new PageRoutes().route(),
                 path(PathMatchers.segment("v1").slash("ready"), status::ready),
                 access.identified(
                     concat(
                         pathPrefix("v1", () -> version1),
+                        path(PathMatchers.segment("v1").slash("live"), live::route),
                         path("metrics", metrics::scrape),
                         path("mcp", mcp::route))))
             .seal(rejections(), failures()));
@@ -84,6 +90,7 @@ final class MeshRoutes extends AllDirectives {
         pathPrefix(
             "consensus",
             () -> access.changesNeed(Role.ADMIN, new ConsensusRoutes(mesh, bodies).route())),
+        pathPrefix("backups", () -> access.allNeed(Role.ADMIN, new BackupRoutes(mesh).route())),
         pathPrefix("kinds", () -> access.changesNeed(Role.ADMIN, new KindRoutes(mesh).route())),
         pathPrefix(
             "tokens", () -> access.allNeed(Role.ADMIN, new TokenRoutes(tokens, bodies).route())));
@@ -91,6 +98,7 @@ final class MeshRoutes extends AllDirectives {
 
   private Route workRoutes() {
     WorkRoutes work = new WorkRoutes(mesh, settings, bodies);
+    EventRoutes events = new EventRoutes(mesh.events(), system.dispatcher());
     LockRoutes locks = new LockRoutes(mesh, settings, bodies);
     return concat(
         status.route(),
@@ -104,7 +112,7 @@ final class MeshRoutes extends AllDirectives {
         pathPrefix("sessions", locks::sessions),
         pathPrefix("locks", locks::locks),
         pathPrefix("decisions", () -> new DecisionRoutes(mesh, settings, bodies).route()),
-        path("events", () -> new EventRoutes(mesh.events()).route()));
+        path("events", events::route));
   }
 
   private static RejectionHandler rejections() {

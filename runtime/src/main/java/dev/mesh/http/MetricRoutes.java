@@ -2,6 +2,7 @@ package dev.mesh.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
@@ -9,11 +10,13 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.metrics.History;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Prometheus;
+import dev.mesh.metrics.Report;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.ActorSystem;
@@ -25,9 +28,9 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes {@code /v1/metrics}, {@code /v1/report} and {@code /metrics}. The first request for
- * {@code /metrics} loads Micrometer and starts the timing of requests, so a peer that nobody
- * scrapes pays for neither.
+ * The routes {@code /v1/metrics}, {@code /v1/history}, {@code /v1/report} and {@code /metrics}. The
+ * first request for {@code /metrics} loads Micrometer and starts the timing of requests, so a peer
+ * that nobody scrapes pays for neither.
  */
 final class MetricRoutes extends AllDirectives {
   private static final ContentType TEXT =
@@ -55,16 +58,23 @@ final class MetricRoutes extends AllDirectives {
         path(
             "metrics",
             () -> get(() -> complete(JsonResponses.json(200, Metric.json(mesh.metrics()))))),
-        path(
-            "report",
-            () ->
-                get(
-                    () ->
-                        parameterMap(
-                            query -> completeWithFuture(JsonResponses.of(() -> report(query)))))));
+        path("history", () -> reportAs(Report::history)),
+        path("report", () -> reportAs(report -> report.json(true))));
   }
 
-  private CompletionStage<HttpResponse> report(Map<String, String> query) {
+  private Route reportAs(Function<Report, JsonNode> form) {
+    return get(
+        () ->
+            parameterMap(
+                query ->
+                    completeWithFuture(
+                        JsonResponses.of(
+                            () ->
+                                report(query)
+                                    .thenApply(it -> JsonResponses.json(200, form.apply(it)))))));
+  }
+
+  private CompletionStage<Report> report(Map<String, String> query) {
     Json.refuseUnknownParameters(query, Set.of("timeframe"));
     Duration timeframe = Json.duration("timeframe", query.getOrDefault("timeframe", "24h"));
     if (timeframe.compareTo(History.LONGEST) > 0) {
@@ -72,7 +82,7 @@ final class MetricRoutes extends AllDirectives {
           "the timeframe %s is longer than a peer keeps its metrics; ask for up to 30d"
               .formatted(query.get("timeframe")));
     }
-    return mesh.report(timeframe).thenApply(report -> JsonResponses.json(200, report.json(true)));
+    return mesh.report(timeframe);
   }
 
   /** Returns the route that Prometheus scrapes. */

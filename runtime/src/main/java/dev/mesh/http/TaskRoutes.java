@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
@@ -67,6 +68,9 @@ final class TaskRoutes extends AllDirectives {
                 concat(
                     get(() -> parameterMap(query -> readOne(id, query))),
                     delete(() -> change(id, Tasks::cancel)))),
+        path(
+            PathMatchers.segment().slash("stack"),
+            id -> get(() -> answer(() -> stack(Task.checkId(id))))),
         path(PathMatchers.segment().slash("retry"), id -> post(() -> change(id, Tasks::retry))),
         path(
             PathMatchers.segment().slash("signals").slash(PathMatchers.segment()),
@@ -149,6 +153,21 @@ final class TaskRoutes extends AllDirectives {
 
   private static CompletionStage<TaskView> find(Tasks tasks, String id, Optional<Duration> wait) {
     return wait.isPresent() ? tasks.await(id, wait.get()) : tasks.get(id);
+  }
+
+  private CompletionStage<HttpResponse> stack(String id) {
+    OperationsApi operations = mesh.operations().orElseThrow(() -> Problem.starting(mesh.health()));
+    return tasks()
+        .get(id)
+        .thenCompose(
+            task ->
+                task.status() == TaskStatus.RUNNING
+                    ? operations.stackOf(task.peer().orElseThrow(), id)
+                    : CompletableFuture.completedStage(List.of()))
+        .thenApply(
+            frames ->
+                JsonResponses.json(
+                    200, JsonResponses.object().put("id", id).putPOJO("frames", frames)));
   }
 
   private Route list() {

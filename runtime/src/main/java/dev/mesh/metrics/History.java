@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The past metrics of a peer, in its store: one sample a minute for 24 hours, and one an hour for
- * 30 days. A new sample overwrites the oldest. A crash loses at most the last minute. Used by one
- * thread, which may block.
+ * The past metrics of a peer, in its store: one sample per minute, kept for 24 hours, and one per
+ * hour, kept for 30 days. A new sample overwrites the oldest. A crash loses at most the last
+ * minute. Not thread-safe. Methods may wait for the disk.
  */
 public final class History {
   public static final Duration LONGEST = Duration.ofDays(30);
@@ -24,7 +24,7 @@ public final class History {
       new Series("metrics/minute/", Duration.ofMinutes(1), Duration.ofDays(1));
   private static final Series HOURS = new Series("metrics/hour/", Duration.ofHours(1), LONGEST);
 
-  /** A ring of samples, one for each step of time. */
+  /** A ring buffer with one sample per {@code step}. */
   private record Series(String prefix, Duration step, Duration length) {
     long stepOf(Sample sample) {
       return sample.firstMillis() / step.toMillis();
@@ -62,7 +62,7 @@ public final class History {
     pending = Optional.of(pending.map(sample::plus).orElse(sample));
   }
 
-  /** Returns how much a counter has grown. A counter that has fallen has started again at 0. */
+  /** Returns how much a counter has grown. Treats a decrease as a reset to 0. */
   private double growth(Metric counter, double value) {
     double before = counters.getOrDefault(counter, 0.0);
     counters.put(counter, value);
@@ -91,7 +91,7 @@ public final class History {
     store.writeNow(batch);
   }
 
-  /** Reports on the samples that reach into the {@code timeframe} before {@code now}. */
+  /** Reports on the samples from {@code now - timeframe} to {@code now}. */
   public Report report(String peer, Instant now, Duration timeframe) {
     Series series = timeframe.compareTo(MINUTES.length()) <= 0 ? MINUTES : HOURS;
     long sinceMillis = now.minus(timeframe).toEpochMilli();

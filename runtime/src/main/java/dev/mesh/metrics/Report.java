@@ -1,11 +1,17 @@
 package dev.mesh.metrics;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A peer's measurements over a time, with the peak load and the number of peers that this load
@@ -17,12 +23,17 @@ public final class Report {
 
   private static final int PERCENT = 100;
 
+  /** The history has at most this many points for each metric. */
+  private static final int MAX_POINTS = 144;
+
   private final String peer;
+  private final List<Sample> samples;
   private final Optional<Sample> whole;
   private final Optional<Sample> peak;
 
   Report(String peer, List<Sample> samples) {
     this.peer = peer;
+    this.samples = List.copyOf(samples);
     this.whole = samples.stream().reduce(Sample::plus);
     this.peak =
         samples.stream()
@@ -62,6 +73,44 @@ public final class Report {
           it ->
               it.metrics()
                   .forEach((metric, readings) -> metric.put(metrics, write(metric, readings))));
+    }
+    return json;
+  }
+
+  /**
+   * Writes each metric as points of time and value. The value is a gauge's mean, or a counter's
+   * growth, within one step.
+   */
+  public ObjectNode history() {
+    long minuteMillis = TimeUnit.MINUTES.toMillis(1);
+    long spanMillis = whole.map(it -> it.lastMillis() - it.firstMillis()).orElse(0L);
+    long stepMillis = minuteMillis * (1 + spanMillis / minuteMillis / MAX_POINTS);
+    SortedMap<Long, Sample> steps = new TreeMap<>();
+    samples.forEach(
+        it -> steps.merge(it.firstMillis() / stepMillis * stepMillis, it, Sample::plus));
+    ObjectNode json =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("peer", peer)
+            .put("step", Duration.ofMillis(stepMillis).toString());
+    ArrayNode all = json.putArray("metrics");
+    for (Metric metric : whole.map(it -> it.metrics().keySet()).orElse(Set.of())) {
+      ArrayNode points =
+          all.addObject()
+              .put("name", metric.path())
+              .put("help", metric.help)
+              .put("counter", metric.isCounter())
+              .putArray("points");
+      steps.forEach(
+          (millis, sample) ->
+              sample
+                  .find(metric)
+                  .ifPresent(
+                      it ->
+                          points
+                              .addArray()
+                              .add(Instant.ofEpochMilli(millis).toString())
+                              .add(metric.isCounter() ? it.sum() : it.mean())));
     }
     return json;
   }

@@ -7,6 +7,7 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Memory;
@@ -221,5 +222,13 @@ final class NodeApi implements MeshApi {
   @Override
   public Optional<Decisions> decisions() {
     return tasks().flatMap(ready -> node.mesh()).map(Mesh::decisions);
+  }
+
+  @Override
+  public Optional<OperationsApi> operations() {
+    return tasks()
+        .flatMap(ready -> node.lifecycle())
+        .flatMap(PeerLifecycle::operatorServices)
+        .map(NodeOperations::new);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.backup.Backups;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.groups.PeerAdmission;
 import dev.mesh.groups.ReplicaManager;
@@ -174,7 +175,13 @@ final class GroupService {
             operations,
             GroupOperations.ANSWER_TIMEOUT),
         new MajorityRecovery(
-            peer, metadata, mesh, members, system, lifecycle.systemObsolete()::complete));
+            peer, metadata, mesh, members, system, lifecycle.systemObsolete()::complete),
+        new Backups(
+            OpenCalls.get(system),
+            ReplicatedLogExtension.get(system)::log,
+            peer.refs(),
+            state,
+            operations));
   }
 
   private FolderStampActor.Environment stampEnvironment() {

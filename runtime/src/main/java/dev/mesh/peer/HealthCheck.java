@@ -13,6 +13,7 @@ import dev.mesh.protocols.directory.Diagnosis.GroupCheck;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
 import dev.mesh.protocols.directory.Directory;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -71,6 +72,22 @@ public final class HealthCheck {
             CompletableFuture.allOf(asked),
             (overviews, done) ->
                 Diagnosis.of(now, answers, overviews.stream().map(HealthCheck::check).toList()));
+  }
+
+  /**
+   * Returns the stack of a task's handler at a peer; empty if the handler does not run there, or
+   * the peer is silent.
+   */
+  public CompletionStage<List<String>> stackOf(PeerId peer, String task) {
+    return refs.<InspectionActor.Command>at(peer, PeerActor.INSPECTION)
+        .map(
+            there ->
+                calls
+                    .<InspectionActor.Command, InspectionActor.HandlerStack>ask(
+                        there, replyTo -> new InspectionActor.GetStack(task, replyTo), timeout)
+                    .thenApply(InspectionActor.HandlerStack::frames)
+                    .exceptionally(silence -> List.of()))
+        .orElse(CompletableFuture.completedStage(List.of()));
   }
 
   private CompletableFuture<Optional<PeerCheck>> ask(PeerId peer) {

@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.backup.Backups;
 import dev.mesh.groups.admin.GroupOperations;
 
 /**
@@ -10,4 +11,7 @@ import dev.mesh.groups.admin.GroupOperations;
  * @param majorityRecovery continues the mesh without peers that are lost for good
  */
 public record OperatorServices(
-    GroupOperations groups, HealthCheck healthCheck, MajorityRecovery majorityRecovery) {}
+    GroupOperations groups,
+    HealthCheck healthCheck,
+    MajorityRecovery majorityRecovery,
+    Backups backups) {}

@@ -112,7 +112,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private final ProtocolActors protocols;
   private final ConditionPublisher condition;
   private Optional<GroupService> groups = Optional.empty();
-  private Optional<TaskService> tasks = Optional.empty();
+  private volatile Optional<TaskService> tasks = Optional.empty(); // InspectionActor reads it, too
   private Optional<Leave> leaving = Optional.empty();
   private Verdict verdict = Verdict.NOT_JUDGED;
   private boolean up;
@@ -154,6 +154,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     ActorRef<Command> self = context.getSelf();
     protocols.startHealth(
         environment.store(), (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
+    protocols.startOperations(
+        environment.store(), id -> tasks.map(it -> it.stackOf(id)).orElse(List.of()));
     // The serializer must know this mesh before the first message arrives.
     metadata.mesh().ifPresent(known -> MeshIdentity.get(context.getSystem()).set(known.id()));
     cluster

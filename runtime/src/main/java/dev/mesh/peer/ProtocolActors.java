@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.backup.CheckpointActor;
 import dev.mesh.groups.ReplicaManager;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.protocols.DiscoveryActor;
@@ -20,9 +21,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -69,6 +72,16 @@ final class ProtocolActors {
         restarting(PeerHealthActor.create(peer.state(), store, keys)),
         PeerActor.CONDITION.path(),
         ReplicaManager.dispatcher());
+  }
+
+  /** Starts the actors that serve operators. */
+  void startOperations(Store store, Function<String, List<String>> stackOfTask) {
+    guardian.spawn(
+        restarting(InspectionActor.create(peer, stackOfTask)), PeerActor.INSPECTION.path());
+    guardian.spawn(
+        restarting(CheckpointActor.create(peer.state(), store)),
+        PeerActor.CHECKPOINTS.path(),
+        DispatcherSelector.blocking());
   }
 
   /** Starts discovery. If its actor fails, the whole peer fails. */

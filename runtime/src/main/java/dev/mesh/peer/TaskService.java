@@ -47,6 +47,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -77,6 +78,7 @@ final class TaskService {
   private final Handlers handlers = new Handlers(this::updateOffer);
   private final Resources resources = new Resources();
   private final Worker worker;
+  private final Executions executions;
   private final TaskNode node;
 
   /** Empty until {@link #start}. */
@@ -103,7 +105,7 @@ final class TaskService {
     TaskSettings tasks = settings.tasks();
     WorkerId self = new WorkerId(peer.id(), peer.incarnation());
     this.worker = new Worker(self, tasks.slots(), MAX_HELD_BYTES);
-    Executions executions =
+    this.executions =
         new Executions(
             handlers,
             tasks.slots(),
@@ -199,7 +201,19 @@ final class TaskService {
   /** Updates this peer's standing bid. */
   private void updateOffer() {
     boolean takesTasks = started.isPresent() && peer.state().directory().takesTasks(peer.id());
-    node.offer(handlers.kinds(), settings.capabilities(), takesTasks, resources.free());
+    node.offer(
+        isWitness() ? Set.of() : handlers.kinds(),
+        settings.capabilities(),
+        takesTasks,
+        resources.free());
+  }
+
+  private boolean isWitness() {
+    return peer.settings().zone().equals(Directory.WITNESS_ZONE);
+  }
+
+  List<String> stackOf(String task) {
+    return executions.stackOf(task);
   }
 
   /** Gives open tasks back to the ledger, and refuses new ones. */
@@ -239,7 +253,11 @@ final class TaskService {
         peer.settings().zone(),
         settings.capabilities(),
         new Load(
-            worker.running(), worker.waiting(), worker.slots(), resources.cpu(), worker.moved()),
+            worker.running(),
+            worker.waiting(),
+            isWitness() ? 0 : worker.slots(),
+            resources.cpu(),
+            worker.moved()),
         peer.state().neighbours(),
         peer.state().opinions());
   }

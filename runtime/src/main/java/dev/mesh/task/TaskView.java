@@ -50,8 +50,13 @@ public record TaskView(
     public static final Output NONE = new Output(Optional.empty(), Optional.empty(), List.of());
   }
 
-  /** A finished step of a handler, see {@link DurableSteps}. */
-  public record Step(String name, Instant time) {}
+  /**
+   * A finished step of a handler, see {@link DurableSteps}.
+   *
+   * @param peer empty for a signal
+   * @param preview the beginning of the step's result
+   */
+  public record Step(String name, Instant time, Optional<PeerId> peer, Bytes preview) {}
 
   /**
    * An event in the life of a task.

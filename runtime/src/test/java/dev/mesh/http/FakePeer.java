@@ -7,6 +7,7 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.http.body.JsonResponses;
@@ -227,5 +228,10 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   @Override
   public void close() {
     server.stop().toCompletableFuture().join();
+  }
+
+  @Override
+  public Optional<OperationsApi> operations() {
+    return Optional.empty();
   }
 }

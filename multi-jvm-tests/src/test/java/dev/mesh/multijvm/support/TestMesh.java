@@ -87,6 +87,16 @@ public final class TestMesh implements AutoCloseable {
         test, folder, hosts, i -> List.of("--expect=" + hosts.size()), i -> FAST_DETECTION);
   }
 
+  /** Prepares two peers and, as the third, a witness. */
+  public static TestMesh withWitness(String test, Path folder) {
+    return prepare(
+        test,
+        folder,
+        Collections.nCopies(3, Host.LOCAL),
+        i -> i == 2 ? List.of("--expect=3", "--witness") : List.of("--expect=3"),
+        i -> "");
+  }
+
   /**
    * Prepares peers of unequal speed, with the settings for fast failure detection.
    *

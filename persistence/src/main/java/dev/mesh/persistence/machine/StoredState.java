@@ -1,6 +1,8 @@
 package dev.mesh.persistence.machine;
 
+import dev.mesh.persistence.store.Batch;
 import dev.mesh.persistence.store.Keyspace;
+import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -15,11 +17,35 @@ import java.util.List;
  * @param snapshotMetadata see {@link StateMachine#snapshotMetadata}
  */
 public record StoredState(long appliedIndex, Bytes snapshotMetadata) {
+  private static final int BATCH_BYTES = 4 << 20;
+
   /** Reads the summary of one group. */
   public static StoredState read(StoreReader store, GroupId group) {
     GroupPointer pointer = GroupPointer.read(store, group);
     return new StoredState(
         GroupView.appliedIndex(store, group, pointer.generation()), pointer.snapshotMetadata());
+  }
+
+  /**
+   * Copies a group's state into another store, without its snapshot metadata, which names the old
+   * members. Blocks.
+   */
+  public static void copy(StoreReader from, GroupId group, Store to) {
+    int generation = GroupPointer.read(from, group).generation();
+    Batch[] batch = {new Batch()};
+    from.scan(
+        Keyspace.MACHINE,
+        GroupKeys.start(group, generation),
+        GroupKeys.start(group, generation + 1),
+        (key, record) -> {
+          if (batch[0].put(Keyspace.MACHINE, key, record).bytes() > BATCH_BYTES) {
+            to.writeNow(batch[0]);
+            batch[0] = new Batch();
+          }
+          return true;
+        });
+    new GroupPointer(generation, Bytes.EMPTY).write(group, batch[0]);
+    to.writeNow(batch[0]);
   }
 
   /** Returns the groups that have any state in a store, ordered by id. */

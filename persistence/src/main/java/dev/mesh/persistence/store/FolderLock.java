@@ -79,6 +79,20 @@ final class FolderLock implements AutoCloseable {
     }
   }
 
+  static void createFile(Path folder) {
+    if (!Files.exists(folder.resolve(FILE))) {
+      take(folder).close();
+    }
+  }
+
+  static boolean isTaken(Path folder) {
+    try (FileChannel channel = FileChannel.open(folder.resolve(FILE), StandardOpenOption.READ)) {
+      return !tryLock(channel, SHARED);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
     try {
       FileLock lock = channel.tryLock(0, Long.MAX_VALUE, shared);

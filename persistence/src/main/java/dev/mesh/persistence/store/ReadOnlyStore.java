@@ -51,6 +51,15 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
     }
   }
 
+  /**
+   * Opens a folder whose subfolder {@value Store#FILES} has the files of a {@link
+   * Store#checkpoint}.
+   */
+  public static ReadOnlyStore openCheckpoint(Path folder, StoreSettings settings) {
+    FolderLock.createFile(folder);
+    return open(folder, settings);
+  }
+
   public Path folder() {
     return folder;
   }

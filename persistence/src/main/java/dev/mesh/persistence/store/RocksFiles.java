@@ -14,6 +14,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
@@ -197,6 +198,21 @@ final class RocksFiles implements Engine, AutoCloseable {
             return db.getAggregatedLongProperty(name);
           } catch (RocksDBException e) {
             throw new StoreException("RocksDB has no property '%s'".formatted(name), e);
+          }
+        });
+  }
+
+  void checkpoint(Path target) {
+    reading(
+        () -> {
+          try (Checkpoint checkpoint = Checkpoint.create(db)) {
+            checkpoint.createCheckpoint(target.toString());
+            return target;
+          } catch (RocksDBException e) {
+            throw new StoreException(
+                "cannot make a checkpoint in %s (%s); check the free space there"
+                    .formatted(target, e.getMessage()),
+                e);
           }
         });
   }

@@ -88,10 +88,12 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /** The folder format that this program reads and writes. */
-  static final int FORMAT = 3;
+  static final int FORMAT = 4;
 
   private static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.UTF_8);
-  static final String FILES = "db";
+
+  /** The subfolder with RocksDB's files. */
+  public static final String FILES = "db";
 
   private final Path folder;
   private final FolderLock lock;
@@ -286,6 +288,22 @@ public final class Store implements StoreReader, AutoCloseable {
   /** Returns the present state of the store, for reads in several steps. */
   public StoreReader.View view() {
     return files.view();
+  }
+
+  /**
+   * Makes a copy of RocksDB's files with all writes that were queued before this call. Table files
+   * are hard links, so the copy is quick and small. Blocks.
+   *
+   * @param target a folder that does not exist yet
+   */
+  public void checkpoint(Path target) {
+    writeNow(new Batch());
+    files.checkpoint(target);
+  }
+
+  /** Returns whether a running peer uses this folder. */
+  public static boolean isInUse(Path folder) {
+    return FolderLock.isTaken(folder);
   }
 
   /** The sizes of RocksDB's parts, in bytes. */

@@ -76,6 +76,12 @@ public record Directory(
    */
   public record GroupEntry(String name, Membership members, long membersIndex) {}
 
+  /**
+   * The zone of witnesses. A witness runs no tasks, holds replicas only where a majority needs it,
+   * and leads only until another peer can.
+   */
+  public static final String WITNESS_ZONE = "witness";
+
   /** The name of the group that keeps the tasks. Applications cannot use it. */
   public static final String LEDGER = "$tasks";
 

@@ -84,12 +84,23 @@ public final class ReplicaPlan {
   }
 
   /**
-   * Returns the peers that should hold {@code group}; the first one should lead it. If there are
-   * too few other peers, lost peers fill the remaining places, current voters first.
+   * Returns the peers that should hold {@code group}; the first one should lead it. Witnesses come
+   * after the other peers. If there are too few other peers, lost peers fill the remaining places,
+   * current voters first.
    */
   public List<PeerId> targetReplicas(GroupId group) {
     int count = ReplicaPlacement.replicationFactor(ring.peers().size() + lostRing.peers().size());
-    List<PeerId> target = new ArrayList<>(ring.successors(group.toString(), count));
+    // Between exactly two zones, the witness breaks the tie, so it keeps its place on the ring.
+    long zones =
+        directory.ringZones().values().stream()
+            .filter(it -> !it.equals(Directory.WITNESS_ZONE))
+            .distinct()
+            .count();
+    List<PeerId> target =
+        ring.successors(group.toString(), zones == 2 ? count : ring.peers().size()).stream()
+            .sorted(Comparator.comparing(this::isWitness))
+            .limit(count)
+            .collect(Collectors.toCollection(ArrayList::new));
     GroupEntry entry = directory.groups().get(group);
     lostRing
         .clockwise(group.toString())
@@ -172,7 +183,23 @@ public final class ReplicaPlan {
     }
     return members.voters().size() > target.size()
         ? shrink(status, target, voter -> !target.contains(voter))
-        : transferLeadership(status, target.subList(0, 1));
+        : transferLeadership(status, preferredLeaders(status, target));
+  }
+
+  /**
+   * Returns the ring's first peer. A witness that leads hands over to any peer that is not a
+   * witness.
+   */
+  private List<PeerId> preferredLeaders(GroupStatus status, List<PeerId> target) {
+    return target.stream()
+        .filter(peer -> !isWitness(peer))
+        .limit(isWitness(status.replica()) ? target.size() : 1)
+        .toList();
+  }
+
+  private boolean isWitness(PeerId peer) {
+    PeerEntry entry = directory.peers().get(peer);
+    return entry != null && entry.zone().equals(Directory.WITNESS_ZONE);
   }
 
   private boolean isLost(PeerId peer) {

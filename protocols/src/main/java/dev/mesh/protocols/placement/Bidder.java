@@ -12,6 +12,11 @@ public interface Bidder {
 
   Set<String> capabilities();
 
+  /** Returns whether the peer takes no new tasks at all, because it drains or stops. */
+  default boolean isDraining() {
+    return false;
+  }
+
   /** Returns whether the peer can accept another task now. */
   boolean hasRoom();
 

@@ -23,19 +23,32 @@ public record Candidate<B extends Bidder>(B bidder, double match) {
       Collection<B> bidders, Requirement requirement) {
     List<Candidate<B>> able = new ArrayList<>();
     for (B bidder : bidders) {
-      double match = CapabilityMatch.of(requirement.capabilities(), bidder.capabilities());
-      if (bidder.kinds().contains(requirement.kind())
-          && match >= CapabilityMatch.ELIGIBLE
-          && !requirement.avoided().contains(bidder.peer().value())) {
-        able.add(new Candidate<>(bidder, match));
+      if (isEligible(bidder, requirement) && !bidder.isDraining()) {
+        able.add(new Candidate<>(bidder, match(bidder, requirement)));
       }
     }
     able.sort(Comparator.comparing(candidate -> candidate.bidder().peer()));
     return able;
   }
 
+  private static boolean isEligible(Bidder bidder, Requirement requirement) {
+    return bidder.kinds().contains(requirement.kind())
+        && match(bidder, requirement) >= CapabilityMatch.ELIGIBLE
+        && !requirement.avoided().contains(bidder.peer().value());
+  }
+
   /** Returns the reason why no bidder can run a task, as a text for users. */
   public static String whyNone(Collection<? extends Bidder> bidders, Requirement requirement) {
+    List<String> draining =
+        bidders.stream()
+            .filter(it -> isEligible(it, requirement))
+            .map(it -> it.peer().value())
+            .sorted()
+            .toList();
+    if (!draining.isEmpty()) {
+      return "every peer that can run it is draining: %s; 'mesh drain PEER --undo' ends that"
+          .formatted(String.join(", ", draining));
+    }
     Optional<? extends Bidder> best =
         bidders.stream()
             .filter(bidder -> bidder.kinds().contains(requirement.kind()))

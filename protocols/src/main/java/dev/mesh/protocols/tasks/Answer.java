@@ -99,7 +99,7 @@ public sealed interface Answer {
     }
 
     /**
-     * Returns the view without the payload, which callers know, and without the results of steps.
+     * Returns the view without the payload, which callers know, and with short results of steps.
      */
     public TaskView withoutPayload() {
       return new TaskView(record.withoutData(), startedAt, progress, why);

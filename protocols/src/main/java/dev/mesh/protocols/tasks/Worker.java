@@ -283,7 +283,12 @@ public final class Worker {
         .ifPresent(
             item -> {
               Result result =
-                  new Result(run.id(), run.token(), item.startedAt, Outcome.STEP, step.toBytes());
+                  new Result(
+                      run.id(),
+                      run.token(),
+                      item.startedAt,
+                      Outcome.STEP,
+                      step.runAt(id.peer()).toBytes());
               item.steps.put(step.name(), result);
               item.reportedAt = now;
               bytes += result.output().length();

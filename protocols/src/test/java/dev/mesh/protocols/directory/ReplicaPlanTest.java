@@ -50,6 +50,25 @@ class ReplicaPlanTest {
   }
 
   @Test
+  void aWitnessHoldsReplicasOnlyWhileTheyNeedItAndIsNeverTheirFirstChoice() {
+    ReplicaMoves mesh = new ReplicaMoves(8, new SeededRandom(1), "a", "b");
+    mesh.add("c", Directory.WITNESS_ZONE);
+    mesh.run(LONG);
+    ReplicaPlan plan = new ReplicaPlan(mesh.directory(), mesh.registered(), Set.of(), 1);
+    mesh.directory()
+        .groups()
+        .keySet()
+        .forEach(group -> assertEquals(C, plan.targetReplicas(group).get(2)));
+    assertEquals(mesh.directory().groups().size(), mesh.directory().groupsOf(C).size());
+    mesh.add("d", "zone-of-a");
+    mesh.run(LONG);
+    assertEquals(mesh.directory().groups().size(), mesh.directory().groupsOf(C).size());
+    List.of("e", "f").forEach(id -> mesh.add(id, "third"));
+    mesh.run(LONG);
+    assertEquals(List.of(), mesh.directory().groupsOf(C));
+  }
+
+  @Test
   void replicasSettleAfterRandomJoinsLeavesAndCrashes() {
     Seeds.run(
         10,

@@ -102,10 +102,10 @@ class DiscoveryTest {
     assertTrue(refusal(effects).contains("'other'"), refusal(effects));
     assertEquals(1, hellos(effects), "the answer lets the stranger refuse this peer in turn");
     assertEquals("", refusal(core.handle(new Input.HelloReceived(2, otherName))), "only once");
-    Hello otherVersion = asking("b", "mesh", 2);
+    Hello otherVersion = asking("b", "mesh", 99);
     assertTrue(
         refusal(core.handle(new Input.HelloReceived(3, otherVersion)))
-            .contains("protocol version 2"));
+            .contains("protocol version 99"));
     Hello otherMesh = hello("x", mesh("x", "y"), OUTSIDE);
     assertTrue(refusal(core.handle(new Input.HelloReceived(4, otherMesh))).contains("{x, y}"));
     assertEquals(List.of(), core.contacts());

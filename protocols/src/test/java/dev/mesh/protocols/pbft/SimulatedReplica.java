@@ -20,6 +20,11 @@ final class SimulatedReplica {
   private final PbftSimulation world;
   private final RecordDisk disk = new RecordDisk();
   private boolean hasLostDisk;
+
+  /** The highest watermark under which this replica could vote with a former disk. */
+  private long forgottenWatermark;
+
+  private long highWatermark;
   private long diskFreeAtMillis;
 
   /** Null while the replica is down. */
@@ -52,6 +57,7 @@ final class SimulatedReplica {
     crash();
     disk.records.clear();
     hasLostDisk = true;
+    forgottenWatermark = highWatermark;
   }
 
   PbftState state() {
@@ -107,6 +113,13 @@ final class SimulatedReplica {
       }
     }
     Invariants.checkBounds(core.state, disk);
+    if (state().mayVote) {
+      assertTrue(
+          state().lowWatermark() >= forgottenWatermark,
+          "a replica votes only above all that it has forgotten");
+      highWatermark =
+          Math.max(highWatermark, state().lowWatermark() + PbftSimulation.LIMITS.window());
+    }
   }
 
   private void send(PbftEffect.Send send) {

@@ -1,11 +1,10 @@
 package dev.mesh.cli.client;
 
+import dev.mesh.backup.FileTrees;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /** Creates and deletes folders, and reports failures to the user. */
 public final class Folders {
@@ -36,10 +35,8 @@ public final class Folders {
 
   /** Deletes a file, or a folder with all its contents. */
   public static void delete(Path folder) {
-    try (Stream<Path> paths = Files.walk(folder)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
+    try {
+      FileTrees.delete(folder);
     } catch (IOException e) {
       throw new CliException(
           ExitCode.FAILED, "cannot delete %s: %s".formatted(folder, Failures.describe(e)));

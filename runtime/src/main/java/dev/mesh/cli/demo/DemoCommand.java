@@ -48,11 +48,14 @@ public final class DemoCommand implements Callable<Integer> {
       description = "Kill one peer half way (kill -9), and start it again at the end.")
   private boolean kill;
 
+  @Option(names = "--stay", description = "Keep the peers and their page running until Ctrl-C.")
+  private boolean stay;
+
   @Option(names = "--json", description = "Print the summary as a JSON object on the last line.")
   private boolean json;
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     if (peers < 1 || peers > MAX_PEERS) {
       throw wrongUsage("--peers %d is not in 1 to %d".formatted(peers, MAX_PEERS));
     }
@@ -68,8 +71,13 @@ public final class DemoCommand implements Callable<Integer> {
     mesh.onSignal(() -> stopAndDelete(mesh));
     try {
       DemoSummary summary = run(console, mesh, job);
-      stopAndDelete(mesh);
       print(console, summary);
+      if (stay) {
+        console.report(
+            "The results are at %s/#/tasks; Ctrl-C stops the peers".formatted(mesh.urls().get(0)));
+        Thread.currentThread().join();
+      }
+      stopAndDelete(mesh);
       return summary.exitCode();
     } catch (RuntimeException e) {
       mesh.stop();
@@ -93,6 +101,9 @@ public final class DemoCommand implements Callable<Integer> {
         "Starting %d peers; %d tasks for %d files".formatted(peers, job.size(), job.files()));
     mesh.startAll();
     mesh.awaitReady(READY_TIMEOUT);
+    console.report(
+        "The live page is at %s/%s"
+            .formatted(mesh.urls().get(0), stay ? "" : "; --stay keeps it open after the job"));
     int victim = peers - 1;
     Runnable atHalf = () -> console.report("kill -9 " + mesh.kill(victim));
     DemoTally tally = new DemoTally(job.size(), kill ? atHalf : () -> {});

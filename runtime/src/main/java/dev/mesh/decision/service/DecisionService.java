@@ -20,15 +20,18 @@ import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionChanges;
 import dev.mesh.protocols.decision.Motion;
+import dev.mesh.protocols.directory.Directory;
 import dev.mesh.statemachine.inmemory.ServiceGroup;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -120,7 +123,7 @@ public final class DecisionService implements Decisions {
     }
     String prefix = proposal.protocol() == Protocol.GOSSIP ? Protocol.GOSSIP_PREFIX : "";
     Collection<PeerId> everybody =
-        proposal.protocol() == Protocol.PBFT ? pbft().replicas() : peer.registry();
+        proposal.protocol() == Protocol.PBFT ? pbft().replicas() : workingPeers();
     return new Motion(
         proposal.id().orElseGet(() -> prefix + UUID.randomUUID()),
         proposal.type(),
@@ -131,6 +134,13 @@ public final class DecisionService implements Decisions {
         proposal.threshold(),
         now.toEpochMilli(),
         deadline.toEpochMilli());
+  }
+
+  /** Returns the registered peers without the witnesses, at which nobody would vote. */
+  private Set<PeerId> workingPeers() {
+    Map<PeerId, Directory.PeerEntry> peers = new HashMap<>(peer.directory().peers());
+    peers.values().removeIf(it -> it.zone().equals(Directory.WITNESS_ZONE));
+    return peers.isEmpty() ? peer.registry() : peers.keySet();
   }
 
   private Optional<String> objection(Motion motion) {

@@ -14,6 +14,10 @@ public enum PeerActor {
   REPLICAS("replicas"),
   /** Answers with the address of this peer's streams between replicas. */
   LINKS("links"),
+  /** Serves this peer's part of a backup. */
+  CHECKPOINTS("checkpoints"),
+  /** Answers the doctor, and shows the stacks of handlers. */
+  INSPECTION("inspection"),
   /** Reports the health of this peer. */
   CONDITION("condition");
 

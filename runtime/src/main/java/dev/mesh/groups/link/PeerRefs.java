@@ -97,9 +97,12 @@ public final class PeerRefs {
 
   /** Sends a message to the discovery actor of the peer at {@code address}, if one runs there. */
   public void greet(String address, WireMessage greeting) {
-    system
-        .actorSelection(path(address, GUARDIAN + "*", PeerActor.DISCOVERY))
-        .tell(greeting, noSender());
+    tellAt(address, PeerActor.DISCOVERY, greeting);
+  }
+
+  /** Sends a message to an actor of whichever peer runs at {@code address}. */
+  public void tellAt(String address, PeerActor actor, WireMessage message) {
+    system.actorSelection(path(address, GUARDIAN + "*", actor)).tell(message, noSender());
   }
 
   private String path(String address, String guardian, PeerActor actor) {

@@ -67,6 +67,9 @@ public interface MeshApi {
   /** Finds out what is wrong with the mesh; empty while the peer starts. */
   Optional<CompletionStage<Diagnosis>> diagnose();
 
+  /** Returns the services for backups and stacks; empty while the peer starts. */
+  Optional<OperationsApi> operations();
+
   /** Returns the registry of peers; empty while the peer starts. */
   Optional<RegistryApi> registry();
 

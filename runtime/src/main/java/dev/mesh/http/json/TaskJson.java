@@ -165,10 +165,7 @@ public final class TaskJson {
     view.progress().ifPresent(note -> json.put("progress", note));
     if (!view.output().steps().isEmpty()) {
       ArrayNode steps = json.putArray("steps");
-      view.output()
-          .steps()
-          .forEach(
-              it -> steps.addObject().put("name", it.name()).put("time", it.time().toString()));
+      view.output().steps().forEach(it -> write(it, steps.addObject()));
     }
     ArrayNode history = json.putArray("history");
     for (TaskView.Entry entry : view.history()) {
@@ -185,6 +182,14 @@ public final class TaskJson {
       json.put("stale", true);
     }
     return json;
+  }
+
+  private static void write(TaskView.Step step, ObjectNode json) {
+    json.put("name", step.name()).put("time", step.time().toString());
+    step.peer().ifPresent(peer -> json.put("peer", peer.value()));
+    if (!step.preview().isEmpty()) {
+      json.put("preview", step.preview().asUtf8());
+    }
   }
 
   public static ArrayNode writeClaimed(List<TaskClaims.Claimed> tasks) {

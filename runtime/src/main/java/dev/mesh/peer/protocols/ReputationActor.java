@@ -29,8 +29,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Hosts {@link Reputation}: collects this peer's own observations and the opinions that gossip
- * brings, and publishes the scores once in each heartbeat interval.
+ * Hosts {@link Reputation}: collects this peer's own observations and other peers' opinions from
+ * gossip, and publishes the scores once in each heartbeat interval.
  */
 public final class ReputationActor extends AbstractBehavior<ReputationActor.Command> {
   public static final String NAME = "reputation";

@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /**
  * One run of a handler, and the context that the handler gets. The run waits for a slot first, and
@@ -113,6 +114,10 @@ final class Execution implements TaskContext, Runnable {
     if (thread != null) {
       thread.interrupt();
     }
+  }
+
+  synchronized Stream<StackTraceElement> stack() {
+    return thread == null ? Stream.empty() : Stream.of(thread.getStackTrace());
   }
 
   private synchronized void enter() {

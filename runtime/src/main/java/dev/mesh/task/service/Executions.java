@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.Tasks;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +21,8 @@ import java.util.function.Supplier;
 
 /** Runs the handlers of this peer's worker. Thread-safe. */
 public final class Executions implements AutoCloseable {
+  private static final int MAX_FRAMES = 100;
+
   /** Receives the results and progress of runs, on any thread. */
   interface Listener {
     /** Called when a handler starts. */
@@ -123,6 +126,16 @@ public final class Executions implements AutoCloseable {
   void ended(AwardId run, Outcome outcome, long nanos) {
     counts.count(outcome, nanos);
     open.remove(run);
+  }
+
+  /** Returns the innermost frames of a task's handler; empty if the handler does not run here. */
+  public List<String> stackOf(String task) {
+    return open.values().stream()
+        .filter(it -> it.id().equals(task))
+        .flatMap(Execution::stack)
+        .limit(MAX_FRAMES)
+        .map(StackTraceElement::toString)
+        .toList();
   }
 
   /** Cancels a run, if it has not ended. */

@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -50,9 +51,7 @@ final class TaskViews {
         new Output(
             end.filter(it -> it.status() == Status.COMPLETED).map(End::output),
             error,
-            task.steps().finished().stream()
-                .map(it -> new TaskView.Step(it.name(), Instant.ofEpochMilli(it.at())))
-                .toList()),
+            task.steps().finished().stream().map(TaskViews::step).toList()),
         view.why(),
         withHistory ? history(view) : List.of(),
         false);
@@ -105,5 +104,10 @@ final class TaskViews {
   private static TaskView.Entry entry(
       long at, TaskStatus status, Optional<PeerId> peer, int attempt, String note) {
     return new TaskView.Entry(Instant.ofEpochMilli(at), status, peer, attempt, note);
+  }
+
+  private static TaskView.Step step(Steps.Step step) {
+    Optional<PeerId> peer = Optional.of(step.peer()).filter(id -> !id.isEmpty()).map(PeerId::new);
+    return new TaskView.Step(step.name(), Instant.ofEpochMilli(step.at()), peer, step.result());
   }
 }

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The discovery of one peer; the test plays the other one, in another actor system. */
 class DiscoveryActorTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
-  private static final int VERSION = 1;
+  private static final int VERSION = Hello.PROTOCOL_VERSION;
   private static final PeerId SELF = new PeerId("self");
   private static final PeerId OTHER = new PeerId("other");
   private static final FoundingSet BOTH = FoundingSet.of(List.of(SELF, OTHER));
@@ -147,8 +147,8 @@ class DiscoveryActorTest {
 
   @Test
   void refusesAPeerOfAnotherProtocolVersionAndReportsBothVersions() {
-    LoggingTestKit.warn("it speaks protocol version 2 and this peer version 1")
-        .expect(kit.system(), () -> say("mine", 2, announcement(Optional.empty())));
+    LoggingTestKit.warn("it speaks protocol version 99 and this peer version " + VERSION)
+        .expect(kit.system(), () -> say("mine", 99, announcement(Optional.empty())));
     assertRefused();
   }
 

@@ -84,7 +84,7 @@ final class DirectoryRules {
   private static boolean isValidStart(Directory first) {
     int groups = first.groups().size();
     return first.slicedGroups() >= 1
-        && groups == first.slicedGroups() + 2
+        && groups >= first.slicedGroups() + 2 // a restored mesh also has named groups
         && groups <= MAX_GROUPS
         && first.groups().lastKey().value() == groups - 1
         && first.peers().size() <= MAX_PEERS;

@@ -66,7 +66,9 @@ final class WorkerAccount implements Bidder {
     StandingBid before = bid;
     bid = report.bid().get();
     bidIsNew = true;
-    return !bid.kinds().equals(before.kinds()) || !bid.capabilities().equals(before.capabilities());
+    return bid.slots() != before.slots()
+        || !bid.kinds().equals(before.kinds())
+        || !bid.capabilities().equals(before.capabilities());
   }
 
   // ---- awards
@@ -157,6 +159,11 @@ final class WorkerAccount implements Bidder {
   @Override
   public Set<String> capabilities() {
     return bid.capabilities();
+  }
+
+  @Override
+  public boolean isDraining() {
+    return bid.slots() == 0;
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,14 +32,27 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   /** The approximate size of a step in memory, without its name and result. */
   private static final int OVERHEAD = 80;
 
+  private static final int PREVIEW_BYTES = 400;
+  private static final int ALL_PREVIEWS_BYTES = 16 * 1024;
+
   /**
    * A finished step, or a signal.
    *
    * @param name starts with {@value #SIGNAL} for a signal
    * @param at the time at which it finished or arrived, in wall clock milliseconds
+   * @param peer the id of the peer that has run the step; empty for a signal
    */
-  public record Step(String name, long at, Bytes result) {
+  public record Step(String name, long at, Bytes result, String peer) {
     private static final String SIGNAL = "signal:";
+
+    /** Creates a step without a peer. The worker adds its own when it reports the step. */
+    public Step(String name, long at, Bytes result) {
+      this(name, at, result, "");
+    }
+
+    public Step runAt(PeerId worker) {
+      return new Step(name, at, result, worker.value());
+    }
 
     public static Step signal(String name, long at, Bytes value) {
       return new Step(signalName(name), at, value);
@@ -59,7 +73,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     }
 
     void writeTo(BinaryWriter out) {
-      out.text(name).i64(at).bytes(result);
+      out.text(name).i64(at).bytes(result).text(peer);
     }
 
     public Bytes toBytes() {
@@ -73,7 +87,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     }
 
     static Step readFrom(BinaryReader in) {
-      return new Step(in.text(), in.i64(), in.bytes());
+      return new Step(in.text(), in.i64(), in.bytes(), in.text());
     }
   }
 
@@ -160,9 +174,10 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return new Steps(finished, Optional.of(next), nextUntil);
   }
 
-  /** Returns the steps without their results. */
-  Steps withoutResults() {
-    return mapResults(result -> Bytes.EMPTY);
+  /** Returns the steps with only the beginning of each result. */
+  Steps withPreviews() {
+    int bytes = Math.min(PREVIEW_BYTES, ALL_PREVIEWS_BYTES / Math.max(1, finished.size()));
+    return mapResults(result -> result.slice(0, Math.min(bytes, result.length())));
   }
 
   /** Returns equal steps whose bytes are not part of a larger array. */
@@ -175,7 +190,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
         ? this
         : new Steps(
             finished.stream()
-                .map(step -> new Step(step.name(), step.at(), change.apply(step.result())))
+                .map(
+                    step ->
+                        new Step(step.name(), step.at(), change.apply(step.result()), step.peer()))
                 .toList(),
             awaits,
             until);

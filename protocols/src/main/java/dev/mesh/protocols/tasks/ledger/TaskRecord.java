@@ -179,17 +179,10 @@ public record TaskRecord(
     return new TaskRecord(id, content, order, submittedAt, nextAward, nextTries, nextSteps, end);
   }
 
-  /** Returns the record without the payload and without the results of its steps. */
+  /** Returns the record without the payload, and with only the beginning of each step's result. */
   public TaskRecord withoutData() {
     return new TaskRecord(
-        id,
-        content.withoutPayload(),
-        order,
-        submittedAt,
-        award,
-        tries,
-        steps.withoutResults(),
-        end);
+        id, content.withoutPayload(), order, submittedAt, award, tries, steps.withPreviews(), end);
   }
 
   /** Returns an equal record whose bytes are not part of a larger array. */

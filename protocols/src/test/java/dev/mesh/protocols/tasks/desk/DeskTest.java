@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Found;
 import dev.mesh.protocols.tasks.Answer.Reason;
@@ -20,12 +21,16 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DeskTest {
@@ -95,8 +100,9 @@ class DeskTest {
         Optional.of(
             "none of 0 peers has a handler for kind 'work'; they have handlers for nothing"),
         found("t").why());
-    desk.offer(A, 0);
-    assertEquals(Optional.of("peer a, the only one that can run it, is busy"), found("t").why());
+    desk.offer(A, 1);
+    desk.submit("next");
+    assertEquals(Optional.of("peer a, the only one that can run it, is busy"), found("next").why());
   }
 
   @Test
@@ -345,5 +351,20 @@ class DeskTest {
     desk.pass(DeskFixture.SETTINGS.retentionMillis());
     desk.submit("t");
     assertInstanceOf(Taken.class, desk.answers.get(0));
+  }
+
+  @Test
+  void aDrainingPeerOwnsNoTaskByHash() {
+    desk.offer(A, 1);
+    desk.offer(A, 0);
+    Bytes byHash = new Requirement("work", Set.of(), Requirement.Way.HASH).toBytes();
+    TaskSpec spec =
+        new TaskSpec(
+            byHash, 0, 0, 0, Long.MAX_VALUE, Predecessors.NONE, Optional.empty(), Optional.empty());
+    IntStream.range(0, 10).forEach(i -> desk.submit("t" + i, spec, ""));
+    assertTrue(
+        found("t0").why().orElseThrow().startsWith("every peer that can run it is draining: a"));
+    desk.offer(B, 10);
+    assertEquals(10, desk.orders.get(B.peer()).awards().size());
   }
 }

@@ -1,0 +1,60 @@
+package dev.mesh.multijvm;
+
+import static dev.mesh.multijvm.support.Programs.assertHas;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mesh.multijvm.support.Programs;
+import dev.mesh.testkit.ChildJvm;
+import dev.mesh.testkit.MeshCluster;
+import dev.mesh.testkit.MeshTest;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the programs in {@code runtime/examples}. {@link OutsideWorkersIT} runs the workers among
+ * them.
+ */
+class ExamplesIT {
+  private static final Path EXAMPLES = Path.of("..", "runtime", "examples");
+
+  @Test
+  void aPekkoApplicationUsesALockATaskAndTheJournal(@TempDir Path folder) throws Exception {
+    Predicate<String> withoutTestkit = jar -> !jar.contains("pekko-multi-node");
+    assertHas("3 items are in stock", java("Stock.java", withoutTestkit, folder.toString()));
+    assertHas("6 items are in stock", java("Stock.java", withoutTestkit, folder.toString()));
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void aClientWithoutPekkoAndTwoAgentsUseAPeer(MeshCluster cluster) throws Exception {
+    Predicate<String> clientAndJackson =
+        Pattern.compile("mesh-client|client/target|jackson/core").asPredicate();
+    assertHas("2cf24dba5fb0a30e", java("Remote.java", clientAndJackson, cluster.urls()));
+    assumeTrue(Programs.find("python3").isPresent(), "python3 is not installed");
+    assertEquals(
+        "bob works on: Name a prime\nann can claim it, too: False\nann gets the result: 7\n",
+        Programs.run("python3", EXAMPLES.resolve("agents.py").toString(), cluster.urls()));
+  }
+
+  private static String java(String source, Predicate<String> isOnClassPath, String argument)
+      throws Exception {
+    String classPath =
+        Stream.of(ChildJvm.testClassPath().split(File.pathSeparator))
+            .filter(isOnClassPath)
+            .collect(Collectors.joining(File.pathSeparator));
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    return Programs.run(
+        java,
+        "-XX:TieredStopAtLevel=1",
+        "-cp",
+        classPath,
+        EXAMPLES.resolve(source).toString(),
+        argument);
+  }
+}

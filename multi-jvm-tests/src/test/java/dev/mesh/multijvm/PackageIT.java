@@ -1,0 +1,33 @@
+package dev.mesh.multijvm;
+
+import static dev.mesh.multijvm.support.Programs.assertHas;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.multijvm.support.Programs;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Unpacks the tar.gz far from the sources, and runs it. */
+class PackageIT {
+  @Test
+  void thePackageRunsTheDemo(@TempDir Path folder) throws Exception {
+    try (Stream<Path> built = Files.list(Path.of("..", "runtime", "target"))) {
+      Path archive = built.filter(it -> it.toString().endsWith(".tar.gz")).findAny().orElseThrow();
+      Programs.run(
+          "tar", "-xzf", archive.toString(), "--strip-components=1", "-C", folder.toString());
+    }
+    List.of("config/deploy/mesh.service", "completions/mesh", "LICENSE")
+        .forEach(file -> assertTrue(Files.exists(folder.resolve(file)), file));
+    Files.createFile(
+        folder.resolve(
+            "launcher")); // as if the folder were read-only, so that no archive of classes is
+    // written
+    assertHas(
+        "\"verified\":true",
+        Programs.run(folder.resolve("bin/mesh").toString(), "demo", "--peers=1", "--json"));
+  }
+}

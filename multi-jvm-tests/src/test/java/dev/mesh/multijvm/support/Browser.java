@@ -1,0 +1,142 @@
+package dev.mesh.multijvm.support;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mesh.testkit.TestPeer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
+
+/**
+ * A headless Chromium that is used by keyboard alone. Its screenshots go to {@code
+ * target/screenshots}.
+ */
+public final class Browser implements AutoCloseable {
+  private static final int MAX_TABS = 200;
+
+  private final ChromeDriver driver;
+
+  /** Starts the browser, or skips the test if there is none. */
+  public Browser() {
+    Optional<Path> chromium =
+        Stream.of("chromium", "chromium-browser", "google-chrome")
+            .flatMap(it -> Programs.find(it).stream())
+            .findFirst();
+    Optional<Path> chromedriver = Programs.find("chromedriver");
+    if (chromium.isEmpty() || chromedriver.isEmpty()) {
+      String why = "The page is not tested, because chromium or chromedriver is not on the PATH.";
+      System.err.println(why);
+      assumeTrue(false, why);
+    }
+    ChromeOptions options = new ChromeOptions();
+    options.setBinary(chromium.orElseThrow().toFile()).setAcceptInsecureCerts(true);
+    options.addArguments(
+        "--headless",
+        "--disable-gpu",
+        "--disable-dev-shm-usage",
+        "--disable-background-networking",
+        "--disable-component-update");
+    if (System.getProperty("user.name").equals("root")) {
+      options.addArguments("--no-sandbox");
+    }
+    driver =
+        new ChromeDriver(
+            new ChromeDriverService.Builder()
+                .usingDriverExecutable(chromedriver.orElseThrow().toFile())
+                .build(),
+            options);
+  }
+
+  public void open(String url) {
+    driver.get(url);
+  }
+
+  public String url() {
+    return driver.getCurrentUrl();
+  }
+
+  /** Waits until the page shows all these texts. */
+  public void awaitText(String... parts) {
+    await(List.of(parts).toString())
+        .atMost(TestPeer.TIMEOUT)
+        .pollInSameThread()
+        .until(
+            () -> (String) driver.executeScript("return document.body.innerText"),
+            text -> Stream.of(parts).allMatch(text::contains));
+  }
+
+  /** Reaches a link or a button with the Tab key, and presses Enter. */
+  public void press(String label) {
+    for (int tabs = 0;
+        !label.equals(driver.executeScript("return document.activeElement.textContent"));
+        tabs++) {
+      assertTrue(tabs < MAX_TABS, "the keyboard does not reach " + label);
+      new Actions(driver).sendKeys(Keys.TAB).perform();
+    }
+    new Actions(driver).sendKeys(Keys.ENTER).perform();
+  }
+
+  public void enter(String field, String text) {
+    driver.findElement(By.name(field)).sendKeys(text, Keys.ENTER);
+  }
+
+  public void confirm() {
+    await()
+        .atMost(TestPeer.TIMEOUT)
+        .pollInSameThread()
+        .ignoreExceptions()
+        .untilAsserted(() -> driver.switchTo().alert().accept());
+  }
+
+  /**
+   * Takes a narrow dark screenshot and a wide light one, and checks that the page fits both widths.
+   */
+  public void photograph(String name) throws IOException {
+    photograph(name, 380, "dark");
+    photograph(name, 1280, "light");
+  }
+
+  private void photograph(String name, int width, String scheme) throws IOException {
+    driver.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+    driver.executeCdpCommand(
+        "Emulation.setEmulatedMedia",
+        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+    Path folder = Files.createDirectories(Path.of("target", "screenshots"));
+    Files.write(
+        folder.resolve(name + "-" + scheme + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+    assertTrue(
+        (Long) driver.executeScript("return document.documentElement.scrollWidth") <= width,
+        name + " is wider than " + width);
+  }
+
+  /**
+   * Returns the errors of scripts, failed requests, and attempts to load anything from elsewhere.
+   */
+  public List<String> errors() {
+    return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
+        .map(LogEntry::getMessage)
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    driver.quit();
+  }
+}

@@ -1,0 +1,90 @@
+package dev.mesh.persistence.raftlog;
+
+import dev.mesh.persistence.machine.StoredState;
+import dev.mesh.persistence.store.PeerIdentity;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreException;
+import dev.mesh.persistence.store.StoreReader;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.MeshId;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.raft.log.Entry;
+import dev.mesh.protocols.raft.log.EntryType;
+import dev.mesh.protocols.raft.log.HardState;
+import dev.mesh.protocols.raft.log.LogRecord;
+import dev.mesh.protocols.raft.log.Membership;
+import dev.mesh.protocols.raft.log.Recovery;
+import dev.mesh.protocols.raft.log.SnapshotMark;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A group as it was at one commit index: its stored state, and the committed entries that the state
+ * lacks.
+ */
+public final class GroupCopy {
+  /** The copy belongs to a new mesh, so its terms begin again. */
+  private static final long TERM = 1;
+
+  private final StoreReader source;
+  private final GroupId group;
+  private final long stateIndex;
+  private final List<Entry> entries;
+
+  /**
+   * Reads a group from a peer's store.
+   *
+   * @param commitIndex an index that the peer has applied. The copy is newer if the stored state is
+   * @throws StoreException if the store does not have the group up to that index
+   */
+  public GroupCopy(StoreReader source, GroupId group, long commitIndex) {
+    this.source = source;
+    this.group = group;
+    this.stateIndex = StoredState.read(source, group).appliedIndex();
+    Recovery log = new Recovery(Membership.NONE);
+    LogFrames frames =
+        new LogFrames(MeshId.of(PeerIdentity.founders(source).orElseThrow().members()), group);
+    new LogReplay(source, frames, frames.readHead(source), (number, records) -> {}, log::add).run();
+    this.entries =
+        log.entries().stream()
+            .filter(it -> it.index() > stateIndex && it.index() <= commitIndex)
+            .toList();
+    if (index() < commitIndex) {
+      throw new StoreException(
+          "the copy of %s lacks entries up to %d; make another backup"
+              .formatted(group, commitIndex));
+    }
+  }
+
+  public long index() {
+    return stateIndex + entries.size();
+  }
+
+  /** Writes the group into the store of a new mesh's only founder. Blocks. */
+  public void restoreTo(Store target, PeerId founder) {
+    List<LogRecord> records = new ArrayList<>();
+    records.add(new LogRecord.TermAndVote(new HardState(TERM, Optional.empty())));
+    if (stateIndex > 0) {
+      records.add(
+          new LogRecord.SnapshotInstalled(
+              new SnapshotMark(stateIndex, TERM, Membership.of(List.of(founder)))));
+    }
+    if (!entries.isEmpty()) {
+      records.add(
+          new LogRecord.Appended(entries.stream().map(GroupCopy::withoutOldMembers).toList()));
+    }
+    RaftLogStore logs = new RaftLogStore(target, MeshId.of(List.of(founder)));
+    logs.open(group, none -> {})
+        .append(1, records, failure -> {}); // after a failure, the next write throws
+    StoredState.copy(source, group, target);
+    new HeldReplicas(target, logs).add(group, Membership.of(List.of(founder)));
+  }
+
+  private static Entry withoutOldMembers(Entry entry) {
+    return entry.type() == EntryType.CONFIGURATION
+        ? new Entry(entry.index(), TERM, EntryType.NO_OP, Bytes.EMPTY)
+        : new Entry(entry.index(), TERM, entry.type(), entry.payload());
+  }
+}

@@ -1,0 +1,90 @@
+// A Pekko application that needs no database, queue or lock server. Each run orders three items, and the
+// journal remembers the earlier runs. After a build:
+//   java -cp 'runtime/target/*' runtime/examples/Stock.java /tmp/stock
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.Mesh;
+import dev.mesh.lock.Lease;
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.typed.ClusterSingleton;
+import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
+
+public class Stock {
+  static final Duration PATIENCE = Duration.ofMinutes(1);
+  static final Config SETTINGS = ConfigFactory.parseString("""
+      pekko.actor.provider = cluster
+      pekko.actor.serialization-bindings { "Stock$Message" = jackson-cbor }
+      pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
+      pekko.remote.artery.advanced.maximum-frame-size = 1 MiB
+      pekko.persistence.journal.plugin = mesh.persistence.replicated.journal
+      mesh { manage-cluster = on, expect = 1 }
+      """);
+
+  interface Message {}
+  record Delivered(String order, int items) implements Message {}
+  record Book(Delivered delivery, ActorRef<Integer> replyTo) implements Message {}
+
+  /** The journal: an actor that keeps the items by order. So a task that runs twice is booked once. */
+  static class Shelf extends EventSourcedBehavior<Book, Delivered, Map<String, Integer>> {
+    Shelf() {
+      super(PersistenceId.of("Shelf", "main"));
+    }
+
+    @Override
+    public Map<String, Integer> emptyState() {
+      return new HashMap<>();
+    }
+
+    @Override
+    public CommandHandler<Book, Delivered, Map<String, Integer>> commandHandler() {
+      return (orders, book) -> Effect().persist(book.delivery())
+          .thenReply(book.replyTo(), after -> after.values().stream().reduce(0, Integer::sum));
+    }
+
+    @Override
+    public EventHandler<Map<String, Integer>, Delivered> eventHandler() {
+      return (orders, delivered) -> {
+        orders.put(delivered.order(), delivered.items());
+        return orders;
+      };
+    }
+  }
+
+  public static void main(String[] args) {
+    Thread.currentThread().setContextClassLoader(Stock.class.getClassLoader()); // for java Stock.java
+    Config own = ConfigFactory.parseMap(Map.of("mesh.data-dir", args[0])).withFallback(SETTINGS);
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "stock", ConfigFactory.load(own));
+    Mesh mesh = join(Mesh.get(system).ready());
+    ActorRef<Book> shelf = ClusterSingleton.get(system).init(SingletonActor.of(new Shelf(), "shelf"));
+
+    // The task handler, which may run at any peer.
+    mesh.tasks().handle("order", Integer.class, input -> {
+      Delivered delivery = new Delivered(input.task().id(), input.payload());
+      return AskPattern.<Book, Integer>ask(shelf, replyTo -> new Book(delivery, replyTo), PATIENCE, system.scheduler());
+    });
+
+    // The lock: only one peer orders at a time.
+    try (Lease lease = join(mesh.lock("ordering").acquire(PATIENCE))) {
+      int items = join(mesh.tasks().submit(Task.of("order", 3))).as(Integer.class);
+      System.out.println(items + " items are in stock; the lock's token was " + lease.token());
+    } finally {
+      system.terminate();
+    }
+  }
+
+  static <T> T join(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().join();
+  }
+}

@@ -1,0 +1,139 @@
+package dev.mesh.backup;
+
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.persistence.raftlog.GroupCopy;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.persistence.store.ReadOnlyStore;
+import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/**
+ * A folder with one subfolder for each backup, named by its time. Unchanged files are hard links to
+ * those of the backup before. So each backup is whole, and any of them can be deleted.
+ */
+public record BackupFolder(Path root) {
+  private static final String MANIFEST = "backup.json";
+  private static final DateTimeFormatter NAME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
+
+  /** Gets the chunk of a file that begins at an offset. */
+  @FunctionalInterface
+  public interface Download {
+    byte[] chunk(StoreFile file, long offset);
+  }
+
+  public record Saved(Path path, long copiedBytes, long reusedBytes) {}
+
+  /** Downloads and checks a backup. Its subfolder appears only when all of it is on disk. */
+  public Saved save(Manifest manifest, Download download) throws IOException {
+    Path target = Files.createDirectories(root).resolve(NAME.format(Instant.now()));
+    Optional<Path> previous = latest();
+    Path draft = Files.createTempDirectory(root, ".unfinished-"); // only its owner can read it
+    try {
+      long copiedBytes = 0;
+      for (StoreFile file : manifest.files()) {
+        Files.createDirectories(file.pathIn(draft).getParent());
+        if (previous.isPresent() && file.isIntactIn(previous.get())) {
+          reuse(file.pathIn(previous.get()), file.pathIn(draft));
+        } else {
+          copy(file, download, draft);
+          copiedBytes += file.bytes();
+        }
+      }
+      List<Manifest.Group> exact = new ArrayList<>();
+      forEachGroup(
+          draft,
+          manifest,
+          (it, copy) ->
+              exact.add(new Manifest.Group(it.number(), it.name(), copy.index(), it.peer())));
+      Files.write(
+          draft.resolve(MANIFEST),
+          JsonValues.write(
+                  new Manifest(manifest.id(), manifest.slicedGroups(), exact, manifest.files()))
+              .toArray());
+      FileTrees.publish(draft, target);
+      return new Saved(
+          target,
+          copiedBytes,
+          manifest.files().stream().mapToLong(StoreFile::bytes).sum() - copiedBytes);
+    } finally {
+      FileTrees.delete(draft);
+    }
+  }
+
+  private static void reuse(Path old, Path next) throws IOException {
+    try {
+      Files.createLink(next, old);
+    } catch (FileSystemException | UnsupportedOperationException e) {
+      Files.copy(old, next); // the file system has no hard links
+    }
+  }
+
+  private static void copy(StoreFile file, Download download, Path backup) throws IOException {
+    try (OutputStream out = Files.newOutputStream(file.pathIn(backup))) {
+      for (long offset = 0; offset < file.bytes(); ) {
+        byte[] chunk = download.chunk(file, offset);
+        if (chunk.length == 0) {
+          throw new IOException(
+              "%s of %s ends early; begin the backup again".formatted(file.name(), file.peer()));
+        }
+        out.write(chunk);
+        offset += chunk.length;
+      }
+    }
+  }
+
+  /** Returns the newest backup in this folder, or this folder if it is a backup itself. */
+  public Optional<Path> latest() throws IOException {
+    try (Stream<Path> all = Files.list(root)) {
+      return Stream.concat(
+              Stream.of(root),
+              all.filter(it -> it.getFileName().toString().matches("[\\d-]+T[\\d.-]+Z")))
+          .filter(it -> Files.exists(it.resolve(MANIFEST)))
+          .max(Comparator.naturalOrder());
+    }
+  }
+
+  static Manifest manifestOf(Path backup) throws IOException {
+    return JsonValues.read(
+        Bytes.wrap(Files.readAllBytes(backup.resolve(MANIFEST))), Manifest.class);
+  }
+
+  /** Checks all files of a backup, and reads one group after the other. */
+  static void forEachGroup(
+      Path backup, Manifest manifest, BiConsumer<Manifest.Group, GroupCopy> reader)
+      throws IOException {
+    for (StoreFile file : manifest.files()) {
+      if (!file.isIntactIn(backup)) {
+        throw new IOException(
+            "%s is missing or damaged; make or use another backup".formatted(file.pathIn(backup)));
+      }
+    }
+    for (Manifest.Group group : manifest.groups()) {
+      try (ReadOnlyStore store =
+          ReadOnlyStore.openCheckpoint(backup.resolve(group.peer()), storeSettings())) {
+        reader.accept(group, new GroupCopy(store, new GroupId(group.number()), group.index()));
+      }
+    }
+  }
+
+  static StoreSettings storeSettings() {
+    return StoreSettings.of(ConfigFactory.defaultReference());
+  }
+}

@@ -1,0 +1,159 @@
+package dev.mesh.backup;
+
+import dev.mesh.backup.CheckpointActor.Answer;
+import dev.mesh.groups.admin.GroupOperations;
+import dev.mesh.groups.admin.GroupOverview;
+import dev.mesh.groups.link.PeerActor;
+import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.ReplicatedLog;
+import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.machine.directory.DirectoryQuery;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Leads a backup at the peer that the operator asks. It finds each group's commit index, so the
+ * backup has every write that was acknowledged before it began. Stages fail with {@link
+ * ReplicatedLogException}. Thread-safe.
+ */
+public record Backups(
+    OpenCalls calls,
+    Supplier<ReplicatedLog> log,
+    PeerRefs refs,
+    PeerState state,
+    GroupOperations operations) {
+  /** A peer reads its whole store in this time, to compute the checksums. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(75);
+
+  public CompletionStage<Manifest> begin() {
+    return log.get()
+        .readIndex(GroupId.META)
+        .thenCompose(index -> log.get().query(GroupId.META, index, new DirectoryQuery(0).encode()))
+        .thenApply(
+            answer ->
+                DirectoryQuery.decodeAnswer(answer)
+                    .orElseThrow(() -> refusal("the mesh is still being founded")))
+        .thenCompose(
+            directory -> operations.overview().thenCompose(groups -> begin(directory, groups)));
+  }
+
+  private CompletionStage<Manifest> begin(Directory directory, List<GroupOverview> overview) {
+    if (overview.size() < directory.groups().size()) {
+      throw refusal("a group has just been created");
+    }
+    Set<PeerId> sources = new LinkedHashSet<>(List.of(state.self()));
+    List<CompletionStage<Manifest.Group>> groups = new ArrayList<>();
+    for (GroupOverview it : overview.subList(1, overview.size())) {
+      PeerId source = chooseSource(it, sources);
+      sources.add(source);
+      groups.add(
+          log.get()
+              .readIndex(it.group())
+              .thenApply(
+                  index ->
+                      new Manifest.Group(it.group().value(), it.name(), index, source.value())));
+    }
+    String id = UUID.randomUUID().toString();
+    return all(groups)
+        .thenCompose(
+            plan ->
+                createCheckpoints(id, plan)
+                    .thenApply(files -> new Manifest(id, directory.slicedGroups(), plan, files)));
+  }
+
+  /**
+   * Chooses few peers, and the same ones each time, because the next backup can then reuse their
+   * files.
+   */
+  private static PeerId chooseSource(GroupOverview group, Set<PeerId> chosen) {
+    List<PeerId> able =
+        group.members().stream()
+            .filter(it -> it.voter() && it.reachable() && it.applied().orElse(0) > 0)
+            .map(GroupOverview.Member::peer)
+            .sorted()
+            .toList();
+    return Stream.concat(chosen.stream().filter(able::contains), able.stream())
+        .findFirst()
+        .orElseThrow(() -> refusal("no replica of %s answers".formatted(group.group())));
+  }
+
+  private CompletionStage<List<Manifest.StoreFile>> createCheckpoints(
+      String id, List<Manifest.Group> plan) {
+    List<CompletionStage<Answer>> answers = new ArrayList<>();
+    plan.stream()
+        .collect(Collectors.groupingBy(Manifest.Group::peer))
+        .forEach(
+            (peer, groups) ->
+                answers.add(
+                    ask(
+                        new PeerId(peer),
+                        replyTo -> new CheckpointActor.Create(id, groups, replyTo))));
+    return all(answers)
+        .thenApply(done -> done.stream().flatMap(it -> it.files().stream()).toList());
+  }
+
+  /** Reads a chunk of a file. The chunk is empty at the end of the file. */
+  public CompletionStage<Bytes> read(String id, PeerId peer, String file, long offset) {
+    return ask(peer, replyTo -> new CheckpointActor.Read(id, file, offset, replyTo))
+        .thenApply(Answer::chunk);
+  }
+
+  /** Lets the peers delete their checkpoints. */
+  public void end(String id) {
+    state
+        .registry()
+        .forEach(peer -> actorAt(peer).ifPresent(it -> it.tell(new CheckpointActor.Delete(id))));
+  }
+
+  private Optional<ActorRef<CheckpointActor.Command>> actorAt(PeerId peer) {
+    return refs.at(peer, PeerActor.CHECKPOINTS);
+  }
+
+  private CompletionStage<Answer> ask(
+      PeerId peer, Function<ActorRef<Answer>, CheckpointActor.Command> message) {
+    return actorAt(peer)
+        .map(actor -> calls.ask(actor, message, TIMEOUT))
+        .orElseGet(() -> CompletableFuture.failedStage(new TimeoutException()))
+        .handle(
+            (answer, silence) -> {
+              Optional<String> why =
+                  silence == null ? answer.refusal() : Optional.of("it does not answer");
+              if (why.isPresent()) {
+                throw refusal("peer %s cannot serve the backup: %s".formatted(peer, why.get()));
+              }
+              return answer;
+            });
+  }
+
+  private static ReplicatedLogException refusal(String why) {
+    return new ReplicatedLogException(
+        ReplicatedLogException.Reason.UNAVAILABLE,
+        why + "; check 'mesh status', and begin the backup again");
+  }
+
+  private static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {
+    List<CompletableFuture<T>> futures =
+        stages.stream().map(CompletionStage::toCompletableFuture).toList();
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+        .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+  }
+}

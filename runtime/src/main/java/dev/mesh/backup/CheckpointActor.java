@@ -1,0 +1,154 @@
+package dev.mesh.backup;
+
+import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.serialization.WireMessage;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+
+/**
+ * Makes a checkpoint of this peer's store for a backup, and serves its files. There is one
+ * checkpoint at a time. It keeps old files on disk, so it is deleted when nobody reads it. The
+ * actor waits for the disk.
+ */
+public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Command> {
+  private static final Duration IDLE_TIME = Duration.ofMinutes(10);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
+  private static final int MAX_RETRIES = 100;
+  private static final int CHUNK_BYTES = 256 * 1024;
+
+  public sealed interface Command {}
+
+  /** Makes a checkpoint once this peer has applied each group up to its index. */
+  record Create(String backup, List<Manifest.Group> groups, ActorRef<Answer> replyTo)
+      implements Command, WireMessage {}
+
+  record Read(String backup, String file, long offset, ActorRef<Answer> replyTo)
+      implements Command, WireMessage {}
+
+  record Delete(String backup) implements Command, WireMessage {}
+
+  private record Retry(Create create, int count) implements Command {}
+
+  /** The files of a new checkpoint, a chunk of a file, or the reason why there is neither. */
+  record Answer(List<StoreFile> files, Bytes chunk, Optional<String> refusal)
+      implements WireMessage {}
+
+  private final TimerScheduler<Command> timers;
+  private final PeerState state;
+  private final Store store;
+  private final Path folder;
+  private String backup = "";
+  private Map<String, StoreFile> previous = Map.of();
+  private final Map<String, StoreFile> files = new TreeMap<>();
+
+  public static Behavior<Command> create(PeerState state, Store store) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new CheckpointActor(context, timers, state, store)));
+  }
+
+  private CheckpointActor(
+      ActorContext<Command> context, TimerScheduler<Command> timers, PeerState state, Store store) {
+    super(context);
+    this.timers = timers;
+    this.state = state;
+    this.store = store;
+    this.folder = store.folder().resolve("checkpoint");
+    context.getSelf().tell(new Delete(backup)); // a crash may have left one
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Create.class, it -> onCreate(it, 0))
+        .onMessage(Retry.class, it -> onCreate(it.create(), it.count()))
+        .onMessage(Read.class, it -> answer(it.replyTo(), () -> read(it)))
+        .onMessage(Delete.class, this::onDelete)
+        .build();
+  }
+
+  private Behavior<Command> onCreate(Create create, int retries) {
+    if (retries < MAX_RETRIES && !create.groups().stream().allMatch(this::hasApplied)) {
+      getContext()
+          .scheduleOnce(RETRY_INTERVAL, getContext().getSelf(), new Retry(create, retries + 1));
+      return this;
+    }
+    return answer(create.replyTo(), () -> checkpoint(create));
+  }
+
+  private boolean hasApplied(Manifest.Group group) {
+    return state
+        .group(new GroupId(group.number()))
+        .filter(it -> it.log().appliedIndex() >= group.index())
+        .isPresent();
+  }
+
+  private Answer checkpoint(Create create) throws IOException {
+    if (!create.groups().stream().allMatch(this::hasApplied)) {
+      throw new IOException("its replicas lag behind");
+    }
+    onDelete(new Delete(backup));
+    backup = create.backup();
+    store.checkpoint(folder);
+    try (Stream<Path> paths = Files.list(folder)) {
+      for (Path path : paths.toList()) {
+        String name = path.getFileName().toString();
+        boolean isUnchanged =
+            name.endsWith(".sst") && previous.containsKey(name); // table files never change
+        files.put(
+            name, isUnchanged ? previous.get(name) : StoreFile.of(state.self().value(), path));
+      }
+    }
+    previous = Map.copyOf(files);
+    return new Answer(List.copyOf(files.values()), Bytes.EMPTY, Optional.empty());
+  }
+
+  private Answer read(Read read) throws IOException {
+    if (!read.backup().equals(backup) || !files.containsKey(read.file())) {
+      throw new IOException("it has restarted, or another backup has begun");
+    }
+    try (InputStream in = Files.newInputStream(folder.resolve(read.file()))) {
+      in.skipNBytes(read.offset());
+      return new Answer(List.of(), Bytes.wrap(in.readNBytes(CHUNK_BYTES)), Optional.empty());
+    }
+  }
+
+  private Behavior<Command> answer(ActorRef<Answer> replyTo, Callable<Answer> work) {
+    try {
+      replyTo.tell(work.call());
+    } catch (Exception e) {
+      replyTo.tell(new Answer(List.of(), Bytes.EMPTY, Optional.of(Failures.describe(e))));
+    }
+    timers.startSingleTimer(Delete.class, new Delete(backup), IDLE_TIME);
+    return this;
+  }
+
+  private Behavior<Command> onDelete(Delete delete) throws IOException {
+    if (delete.backup().equals(backup)) {
+      files.clear();
+      FileTrees.delete(folder);
+    }
+    return this;
+  }
+}

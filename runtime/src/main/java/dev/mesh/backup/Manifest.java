@@ -1,0 +1,53 @@
+package dev.mesh.backup;
+
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.Names;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+
+/**
+ * The contents of a backup.
+ *
+ * @param id names the checkpoints at the peers while the backup is under way
+ * @param slicedGroups the mesh's {@code mesh.replication.groups}
+ * @param groups all groups but group 0, which a restored mesh writes again
+ */
+public record Manifest(String id, int slicedGroups, List<Group> groups, List<StoreFile> files) {
+  /** A group at one commit index, and the peer whose checkpoint has it. */
+  public record Group(int number, String name, long index, String peer) {}
+
+  /** A file in a peer's checkpoint. */
+  public record StoreFile(String peer, String name, long bytes, long crc32c) {
+    public StoreFile {
+      if (!Stream.of(peer, name)
+          .allMatch(it -> Names.isValid(it, 100, "._-") && !it.equals(".."))) {
+        throw new IllegalArgumentException(
+            "'%s/%s' is not the name of a file in a backup".formatted(peer, name));
+      }
+    }
+
+    /** Reads a file to compute its checksum. */
+    static StoreFile of(String peer, Path file) throws IOException {
+      try (CheckedInputStream in =
+          new CheckedInputStream(Files.newInputStream(file), new CRC32C())) {
+        long bytes = in.transferTo(OutputStream.nullOutputStream());
+        return new StoreFile(
+            peer, file.getFileName().toString(), bytes, in.getChecksum().getValue());
+      }
+    }
+
+    Path pathIn(Path backup) {
+      return backup.resolve(peer).resolve(Store.FILES).resolve(name);
+    }
+
+    boolean isIntactIn(Path backup) throws IOException {
+      return Files.exists(pathIn(backup)) && equals(of(peer, pathIn(backup)));
+    }
+  }
+}

@@ -1,0 +1,64 @@
+package dev.mesh.backup;
+
+import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.InitialDirectory;
+import dev.mesh.protocols.discovery.FoundedMesh;
+import dev.mesh.protocols.discovery.FoundingSet;
+import dev.mesh.protocols.raft.log.Membership;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Turns a backup into the data folder of a new mesh's only founder. The peer and the mesh get new
+ * ids. So the old peers cannot join, and nobody takes the folder for an older copy of theirs.
+ */
+public final class Restore {
+  private Restore() {}
+
+  /**
+   * Writes the data folder, and returns the id of its peer. The store appears only when it is
+   * complete.
+   */
+  public static PeerId into(Path dataFolder, String peerName, Path backup) throws IOException {
+    if (Files.exists(dataFolder.resolve(Store.FILES))) {
+      throw new IOException(
+          "%s already has a peer's data; restore into an empty folder".formatted(dataFolder));
+    }
+    Manifest manifest = BackupFolder.manifestOf(backup);
+    Path draft = Files.createTempDirectory(Files.createDirectories(dataFolder), ".unfinished-");
+    try {
+      PeerId founder;
+      try (Store store = Store.open(draft, BackupFolder.storeSettings())) {
+        PeerMetadata metadata = PeerMetadata.in(store);
+        founder = metadata.self(peerName);
+        metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
+        metadata.save(directory(manifest, founder));
+        BackupFolder.forEachGroup(
+            backup, manifest, (group, copy) -> copy.restoreTo(store, founder));
+      }
+      FileTrees.publish(draft.resolve(Store.FILES), dataFolder.resolve(Store.FILES));
+      return founder;
+    } finally {
+      FileTrees.delete(draft);
+    }
+  }
+
+  private static Directory directory(Manifest manifest, PeerId founder) {
+    Directory initial = InitialDirectory.directory(List.of(founder), manifest.slicedGroups());
+    SortedMap<GroupId, Directory.GroupEntry> groups = new TreeMap<>(initial.groups());
+    for (Manifest.Group group : manifest.groups()) {
+      groups.put(
+          new GroupId(group.number()),
+          new Directory.GroupEntry(group.name(), Membership.of(List.of(founder)), 0));
+    }
+    return new Directory(initial.version(), initial.slicedGroups(), initial.peers(), groups);
+  }
+}

@@ -1,0 +1,83 @@
+package dev.mesh.cli.operations;
+
+import dev.mesh.backup.BackupFolder;
+import dev.mesh.backup.Backups;
+import dev.mesh.backup.Manifest;
+import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code mesh backup}: copies a running mesh into a folder on this machine. */
+@Command(
+    name = "backup",
+    mixinStandardHelpOptions = true,
+    description =
+        "Copy the data of the running mesh. Files that the previous backup has are not copied again.")
+public final class BackupCommand implements Callable<Integer> {
+  private static final double MIB = 1 << 20;
+
+  @Mixin private ClientOptions mesh;
+
+  @Parameters(paramLabel = "DIR", description = "Folder that gets a subfolder for each backup.")
+  private Path folder;
+
+  @Override
+  public Integer call() throws IOException {
+    MeshClient client = mesh.client(Duration.ofSeconds(20), Backups.TIMEOUT.multipliedBy(2));
+    if (client.get("/v1/consensus").findValuesAsText("protocol").contains("pbft")) {
+      mesh.console().report("mesh: pBFT groups are not part of a backup");
+    }
+    Manifest manifest =
+        Console.MAPPER.treeToValue(client.post("/v1/backups", new byte[0]), Manifest.class);
+    String path = "/v1/backups/" + Urls.encode(manifest.id());
+    try {
+      BackupFolder.Download download =
+          (file, offset) ->
+              client
+                  .read(
+                      path + "?peer=" + file.peer() + "&file=" + file.name() + "&offset=" + offset)
+                  .body();
+      print(new BackupFolder(folder).save(manifest, download), manifest.groups().size());
+    } finally {
+      end(client, path);
+    }
+
+    return ExitCode.DONE;
+  }
+
+  private static void end(MeshClient client, String path) {
+    try {
+      client.delete(path);
+    } catch (ClientException e) {
+      // the peers delete unused checkpoints by themselves
+    }
+  }
+
+  private void print(BackupFolder.Saved saved, int groups) {
+    mesh.print(
+        Console.MAPPER
+            .createObjectNode()
+            .put("backup", saved.path().toString())
+            .put("groups", groups)
+            .put("copiedBytes", saved.copiedBytes())
+            .put("reusedBytes", saved.reusedBytes()),
+        String.format(
+            Locale.ROOT,
+            "%s: %d groups; %.1f MiB copied, %.1f MiB reused",
+            saved.path(),
+            groups,
+            saved.copiedBytes() / MIB,
+            saved.reusedBytes() / MIB));
+  }
+}

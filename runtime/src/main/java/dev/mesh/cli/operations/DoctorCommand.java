@@ -1,0 +1,63 @@
+package dev.mesh.cli.operations;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.typesafe.config.ConfigException;
+import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.node.Check;
+import dev.mesh.node.Doctor;
+import dev.mesh.node.MeshNode;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code mesh doctor}: checks the machine for the peer that {@code mesh up} would start with the
+ * same options.
+ */
+@Command(
+    name = "doctor",
+    mixinStandardHelpOptions = true,
+    description =
+        "Check ports, host name, clocks, disk and seeds. Give the options of 'mesh up'. Exit code 1: something is wrong.")
+public final class DoctorCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec;
+  @Mixin private PeerOptions peer;
+
+  @Option(names = "--json", description = "Print one JSON object for each check.")
+  private boolean json;
+
+  @Override
+  public Integer call() {
+    List<Check> checks;
+    try {
+      checks = new Doctor(MeshNode.configuration(peer.overrides())).examine();
+    } catch (ConfigException e) {
+      throw CliException.wrongUsage(e.getMessage());
+    }
+    checks.forEach(check -> print(check, Console.of(spec)));
+    return checks.stream().allMatch(it -> it.remedy().isEmpty()) ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  private void print(Check check, Console console) {
+    boolean isRight = check.remedy().isEmpty();
+    if (json) {
+      ObjectNode line =
+          Console.MAPPER
+              .createObjectNode()
+              .put("check", check.subject())
+              .put("ok", isRight)
+              .put("found", check.found());
+      check.remedy().ifPresent(remedy -> line.put("remedy", remedy));
+      console.print(line);
+    } else {
+      console.print(
+          "%-5s  %-6s  %s".formatted(isRight ? "ok" : "WRONG", check.subject(), check.text()));
+    }
+  }
+}

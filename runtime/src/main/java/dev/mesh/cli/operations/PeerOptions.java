@@ -1,0 +1,206 @@
+package dev.mesh.cli.operations;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.cli.security.KeyFolder;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.security.PeerKeys;
+import dev.mesh.task.service.ExecSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The options of {@code mesh up} and {@code mesh doctor}, which describe a peer. */
+public final class PeerOptions {
+  private static final Pattern HOST_PORT = Pattern.compile("[^\\s:/@]+:\\d{1,5}");
+
+  private static final String DEFAULT_DATA = "mesh-data";
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
+
+  @Option(
+      names = "--name",
+      description = "Name of the peer. It becomes the first part of the peer's id.")
+  private String name;
+
+  @Option(
+      names = "--host",
+      description =
+          "Address of this machine at which other peers reach it. Default: derived from the seeds.")
+  private String host;
+
+  @Option(names = "--port", description = "Port for other peers (7600). 0 takes a free port.")
+  private Integer port;
+
+  @Option(
+      names = "--http",
+      paramLabel = "PORT",
+      description = "Port for clients (7070). 0 takes a free port.")
+  private Integer http;
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "Folder for the peer's data (mesh-data).")
+  private Path data;
+
+  @Option(
+      names = "--seeds",
+      split = ",",
+      paramLabel = "HOST:PORT",
+      description = "Peers to contact first.")
+  private List<String> seeds;
+
+  @Option(
+      names = "--expect",
+      paramLabel = "N",
+      description = "Number of peers that found a new mesh together.")
+  private Integer expect;
+
+  @Option(
+      names = "--zone",
+      description =
+          "Failure domain of the machine, such as a rack. Replicas are spread over zones.")
+  private String zone;
+
+  @Option(
+      names = "--capabilities",
+      split = ",",
+      paramLabel = "A,B",
+      description = "Capabilities of the peer, for tasks that need them.")
+  private List<String> capabilities;
+
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "File with settings in HOCON. Options override it.")
+  private Path config;
+
+  @Option(
+      names = "--allow-exec",
+      arity = "0..1",
+      fallbackValue = ExecSettings.ANY,
+      paramLabel = "A,B",
+      description = "Let tasks of kind exec run these programs, or any program if none is named.")
+  private String programs;
+
+  @Option(
+      names = "--secure",
+      arity = "0..1",
+      fallbackValue = KeyFolder.DEFAULT + "/" + KeyFolder.FIRST + ".pem",
+      paramLabel = "FILE",
+      description =
+          "Use TLS with this file from 'mesh keys' (${FALLBACK-VALUE}). Peers then need a certificate, and clients a token.")
+  private String keys;
+
+  @Option(
+      names = "--insecure",
+      description = "Let other machines use this peer without TLS and tokens.")
+  private boolean insecure;
+
+  @Option(
+      names = "--witness",
+      description = "Vote and keep data, but run no tasks: a small third peer beside two machines.")
+  private boolean witness;
+
+  public String name() {
+    return name;
+  }
+
+  /** Returns the settings from the options and the file. Options override the file. */
+  public Config overrides() {
+    Map<String, Object> options = new HashMap<>();
+    put(options, "mesh.peer-name", name);
+    put(options, "pekko.remote.artery.canonical.hostname", host);
+    put(options, "pekko.remote.artery.canonical.port", checkPort("--port", port));
+    put(options, "mesh.http.port", checkPort("--http", http));
+    put(options, "mesh.data-dir", data == null ? null : data.toString());
+    put(options, "mesh.seeds", checkSeeds());
+    put(options, "mesh.expect", expect);
+    put(options, "mesh.zone", checkZone());
+    put(options, "mesh.capabilities", capabilities);
+    put(options, "mesh.tasks.exec.allow", programs == null ? null : List.of(programs.split(",")));
+    put(options, PeerKeys.SETTING, checkKeys());
+    put(options, "mesh.security.insecure", insecure ? true : null);
+    return ConfigFactory.parseMap(options, "options of mesh up")
+        .withFallback(file())
+        .withFallback(
+            witness ? ConfigFactory.parseResources("mesh-witness.conf") : ConfigFactory.empty())
+        .withFallback(ConfigFactory.parseMap(joinIfSeedsOnly()))
+        .withFallback(ConfigFactory.parseMap(Map.of("mesh.data-dir", DEFAULT_DATA)));
+  }
+
+  /**
+   * Returns {@code mesh.expect = 0} if there are {@code --seeds}. Unless {@code --expect} or the
+   * file says otherwise, the peer then joins a mesh and never founds one.
+   */
+  private Map<String, Object> joinIfSeedsOnly() {
+    return seeds == null || seeds.isEmpty() ? Map.of() : Map.of("mesh.expect", 0);
+  }
+
+  private static void put(Map<String, Object> options, String key, Object value) {
+    if (value != null) {
+      options.put(key, value);
+    }
+  }
+
+  private String checkZone() {
+    if (witness && zone != null) {
+      throw wrongUsage("a witness has a zone of its own; leave out --zone " + zone);
+    }
+    return witness ? Directory.WITNESS_ZONE : zone;
+  }
+
+  private Integer checkPort(String option, Integer value) {
+    if (value != null && (value < 0 || value > 65_535)) {
+      throw wrongUsage("%s %d is not in 0 to 65535".formatted(option, value));
+    }
+    return value;
+  }
+
+  /** Refuses an empty name, as from an unset shell variable, because it would turn security off. */
+  private String checkKeys() {
+    if (keys != null && keys.isEmpty()) {
+      throw wrongUsage("--secure names no file; give one from 'mesh keys issue'");
+    }
+    return keys;
+  }
+
+  private List<String> checkSeeds() {
+    if (seeds != null) {
+      for (String seed : seeds) {
+        if (!HOST_PORT.matcher(seed).matches()) {
+          throw wrongUsage("--seeds '%s' is not host:port, like 10.0.0.5:7600".formatted(seed));
+        }
+      }
+    }
+    return seeds;
+  }
+
+  private Config file() {
+    if (config == null) {
+      return ConfigFactory.empty();
+    }
+    if (!Files.isReadable(config)) {
+      throw wrongUsage("cannot read --config '%s'; check the path".formatted(config));
+    }
+    try {
+      return ConfigFactory.parseFile(config.toFile());
+    } catch (ConfigException e) {
+      throw wrongUsage("--config " + e.getMessage());
+    }
+  }
+
+  private ParameterException wrongUsage(String message) {
+    return new ParameterException(spec.commandLine(), message);
+  }
+}

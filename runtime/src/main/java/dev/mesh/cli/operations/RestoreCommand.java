@@ -1,0 +1,74 @@
+package dev.mesh.cli.operations;
+
+import dev.mesh.backup.BackupFolder;
+import dev.mesh.backup.Restore;
+import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.protocols.PeerId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code mesh restore}: writes the data folder of a new mesh's first peer. */
+@Command(
+    name = "restore",
+    mixinStandardHelpOptions = true,
+    description =
+        "Found a new mesh from a backup. Run it on one machine; the other peers then join with empty folders.")
+public final class RestoreCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec;
+
+  @Parameters(
+      paramLabel = "BACKUP",
+      description = "A backup, or the folder given to 'mesh backup' for its newest one.")
+  private Path folder;
+
+  @Option(
+      names = "--data",
+      required = true,
+      paramLabel = "DIR",
+      description = "Empty data folder of the first peer.")
+  private Path data;
+
+  @Option(names = "--name", defaultValue = "peer", description = "Name of the first peer (peer).")
+  private String name;
+
+  @Option(names = "--json", description = "Print a JSON object.")
+  private boolean json;
+
+  @Override
+  public Integer call() throws IOException {
+    Path backup =
+        new BackupFolder(folder)
+            .latest()
+            .orElseThrow(
+                () ->
+                    CliException.wrongUsage(
+                        "%s has no backup; name the folder that 'mesh backup' wrote"
+                            .formatted(folder)));
+    PeerId founder = Restore.into(data, name, backup);
+    if (json) {
+      Console.of(spec)
+          .print(
+              Console.MAPPER
+                  .createObjectNode()
+                  .put("backup", backup.toString())
+                  .put("peer", founder.value()));
+    } else {
+      Console.of(spec)
+          .print(
+              "Restored %s as peer %s. Start it with 'mesh up --data %s' or as your application, and then let the other peers join it."
+                  .formatted(backup, founder, data));
+    }
+    Console.of(spec)
+        .report(
+            "mesh: fencing tokens and versions from after the backup will repeat, and access tokens revoked since then are valid again");
+    return ExitCode.DONE;
+  }
+}

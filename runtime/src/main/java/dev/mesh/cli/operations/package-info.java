@@ -1,0 +1,5 @@
+/**
+ * The commands that check a machine, and that back up and restore a mesh. Begin with {@link
+ * dev.mesh.cli.operations.BackupCommand}.
+ */
+package dev.mesh.cli.operations;

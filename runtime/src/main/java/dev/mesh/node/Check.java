@@ -1,0 +1,18 @@
+package dev.mesh.node;
+
+import java.util.Optional;
+
+/**
+ * One finding of the doctor.
+ *
+ * @param remedy present if something is wrong
+ */
+public record Check(String subject, String found, Optional<String> remedy) {
+  static Check of(String subject, boolean isRight, String found, String remedy) {
+    return new Check(subject, found, isRight ? Optional.empty() : Optional.of(remedy));
+  }
+
+  public String text() {
+    return found + remedy.map(it -> " -> " + it).orElse("");
+  }
+}

@@ -1,0 +1,250 @@
+package dev.mesh.node;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.peer.MeshSettings;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.security.Exposure;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks whether this machine and its settings suit a peer. {@link SeedChecks} asks the other
+ * peers. Methods block.
+ */
+public final class Doctor {
+  private static final Logger LOG = LoggerFactory.getLogger(Doctor.class);
+  private static final String HOST = "pekko.remote.artery.canonical.hostname";
+  private static final String PORT = "pekko.remote.artery.canonical.port";
+  private static final int SYNCS = 5;
+  private static final double SLOW_SYNC_MILLIS = 50;
+  private static final int MIB = 1 << 20;
+
+  /** A machine without a clock battery may start in 1970. */
+  private static final Instant EARLIEST = Instant.parse("2026-01-01T00:00:00Z");
+
+  private final Config config;
+  private final Path folder;
+  private final String bindHost;
+
+  /**
+   * @param given from {@link MeshNode#configuration}
+   * @throws ConfigException if a peer would refuse these settings
+   */
+  public Doctor(Config given) {
+    this.folder = MeshSettings.of(given).dataDir().toAbsolutePath();
+    this.config = OwnAddress.completed(given);
+    String bound = config.getString("pekko.remote.artery.bind.hostname");
+    this.bindHost = bound.isEmpty() ? config.getString(HOST) : bound;
+  }
+
+  /** Runs all checks, whether the peer runs or not. */
+  public List<Check> examine() {
+    Exposure.check(config);
+    boolean isRunning = Store.isInUse(folder);
+    List<Check> checks = new ArrayList<>(examineMachine());
+    if (canListen(bindHost, 0)) {
+      checks.add(port(bindHost, PORT, "--port", isRunning));
+      checks.add(port(config.getString("mesh.http.host"), "mesh.http.port", "--http", isRunning));
+      if (config.getInt("mesh.replication.link-port") > 0) {
+        checks.add(
+            port(bindHost, "mesh.replication.link-port", "mesh.replication.link-port", isRunning));
+      }
+      checks.addAll(examineSeeds());
+    }
+    return checks;
+  }
+
+  /**
+   * Logs the state of the machine in one line, and a warning for each problem. The start itself
+   * tries the ports.
+   */
+  public void logMachine() {
+    List<Check> checks = examineMachine();
+    LOG.info(
+        "{}",
+        checks.stream()
+            .filter(it -> it.remedy().isEmpty())
+            .map(Check::found)
+            .collect(Collectors.joining("; ")));
+    warn(checks);
+  }
+
+  /** Asks the seeds from a starting peer, without waiting. A silent seed is normal then. */
+  public void logSeeds(ActorSystem<?> system) {
+    otherSeeds().forEach(seed -> new SeedChecks(system, seed).run().thenAccept(Doctor::warn));
+  }
+
+  private static void warn(List<Check> checks) {
+    checks.stream().filter(it -> it.remedy().isPresent()).forEach(it -> LOG.warn("{}", it.text()));
+  }
+
+  private List<Check> examineMachine() {
+    Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    List<Check> checks =
+        new ArrayList<>(
+            List.of(
+                host(),
+                Check.of(
+                    "clock",
+                    now.isAfter(EARLIEST),
+                    "the time is " + now,
+                    "set the clock, and run NTP")));
+    Path existing =
+        Stream.iterate(folder, Path::getParent).filter(Files::exists).findFirst().orElseThrow();
+    try {
+      checks.add(space(existing));
+      checks.add(sync(existing));
+    } catch (IOException e) {
+      checks.add(
+          Check.of(
+              "disk",
+              false,
+              "%s cannot be written (%s)".formatted(existing, Failures.describe(e)),
+              "choose another folder with --data"));
+    }
+    return checks;
+  }
+
+  private Check host() {
+    String host = config.getString(HOST);
+    String remedy = "name the address at which other peers reach this machine with --host";
+    if (!canListen(bindHost, 0)) {
+      return Check.of(
+          "host", false, "'%s' is not an address of this machine".formatted(bindHost), remedy);
+    } else if (new InetSocketAddress(host, 0).isUnresolved()) {
+      return Check.of("host", false, "the name '%s' does not resolve".formatted(host), remedy);
+    } else if (Exposure.isLoopback(bindHost)) {
+      boolean areSeedsLocal =
+          otherSeeds().stream()
+              .allMatch(seed -> Exposure.isLoopback(seed.replaceAll(":\\d+$", "")));
+      return Check.of("host", areSeedsLocal, "only this machine can reach " + host, remedy);
+    }
+    return Check.of("host", true, "this machine is " + host, remedy);
+  }
+
+  private Check space(Path existing) throws IOException {
+    long freeMib = Files.getFileStore(existing).getUsableSpace() / MIB;
+    long reserveMib = 2 * StoreSettings.of(config).maxLogBytes() / MIB;
+    return Check.of(
+        "disk",
+        freeMib >= 2 * reserveMib,
+        "%d MiB are free".formatted(freeMib),
+        "free space in %s: below %d MiB, the peer refuses writes".formatted(existing, reserveMib));
+  }
+
+  private static Check sync(Path existing) throws IOException {
+    if (Files.getFileStore(existing).type().equals("tmpfs")) {
+      return Check.of(
+          "fsync",
+          false,
+          existing + " is in memory, and is lost at a reboot",
+          "choose a folder on a disk with --data");
+    }
+    long[] nanos = new long[SYNCS];
+    Path file = Files.createTempFile(existing, ".doctor", "");
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
+      for (int i = 0; i < SYNCS; i++) {
+        long start = System.nanoTime();
+        channel.write(ByteBuffer.allocate(4096));
+        channel.force(false);
+        nanos[i] = System.nanoTime() - start;
+      }
+    }
+    Arrays.sort(nanos);
+    double millis = nanos[SYNCS / 2] / 1e6;
+    return Check.of(
+        "fsync",
+        millis < SLOW_SYNC_MILLIS,
+        String.format(Locale.ROOT, "an fsync takes %.1f ms", millis),
+        "use a faster disk, because every write waits for it");
+  }
+
+  private Check port(String host, String key, String option, boolean isRunning) {
+    int port = config.getInt(key);
+    boolean isFree = canListen(host, port);
+    String use = isRunning ? "in use, and this peer runs" : "in use or forbidden";
+    return Check.of(
+        "port",
+        isFree || isRunning,
+        "%s:%d is %s".formatted(host, port, isFree ? "free" : use),
+        "stop the program that has it, or change " + option);
+  }
+
+  private static boolean canListen(String host, int port) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(host, port));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private List<String> otherSeeds() {
+    String own = config.getString(HOST) + ":" + config.getInt(PORT);
+    return config.getStringList("mesh.seeds").stream().filter(seed -> !seed.equals(own)).toList();
+  }
+
+  /**
+   * Asks from a new peer's own port, so that an answer proves that connections work in both
+   * directions. Leaves the port alone if the peer has run before, because it may start at any
+   * moment.
+   */
+  private List<Check> examineSeeds() {
+    if (otherSeeds().isEmpty()) {
+      return List.of();
+    }
+    boolean usesOwnPort =
+        !Files.exists(folder.resolve(Store.FILES)) && canListen(bindHost, config.getInt(PORT));
+    Map<String, Object> outsideCluster =
+        Map.of(
+            PORT,
+            usesOwnPort ? config.getInt(PORT) : 0,
+            "pekko.remote.artery.bind.port",
+            "",
+            "pekko.actor.provider",
+            "remote",
+            "pekko.loglevel",
+            "OFF",
+            "pekko.extensions",
+            List.of());
+    ActorSystem<Void> system =
+        ActorSystem.create(
+            Behaviors.empty(),
+            MeshNode.SYSTEM,
+            ConfigFactory.parseMap(outsideCluster).withFallback(config));
+    try {
+      List<CompletionStage<List<Check>>> answers =
+          otherSeeds().stream()
+              .map(seed -> new SeedChecks(system, seed).runOrReportSilence())
+              .toList();
+      return answers.stream().flatMap(it -> it.toCompletableFuture().join().stream()).toList();
+    } finally {
+      system.terminate();
+      system.getWhenTerminated().toCompletableFuture().join();
+    }
+  }
+}

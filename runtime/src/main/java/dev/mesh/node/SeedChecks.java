@@ -1,0 +1,95 @@
+package dev.mesh.node;
+
+import com.typesafe.config.Config;
+import dev.mesh.groups.link.PeerActor;
+import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.peer.InspectionActor.Probe;
+import dev.mesh.peer.InspectionActor.Probed;
+import dev.mesh.persistence.OpenCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/** Compares this machine's clock and settings with those of one seed. */
+record SeedChecks(ActorSystem<?> system, String seed) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+  private static final long MAX_SKEW_MILLIS = 1000;
+
+  /**
+   * Asks more than once: the first question also opens the connections, and may be lost or slow.
+   */
+  CompletionStage<List<Check>> run() {
+    return ask()
+        .exceptionallyCompose(silence -> ask())
+        .exceptionallyCompose(silence -> ask())
+        .thenCompose(first -> ask());
+  }
+
+  CompletionStage<List<Check>> runOrReportSilence() {
+    String remedy =
+        "start it; check that both use --secure or neither, and that it can connect to port %d here"
+            .formatted(system.address().getPort().orElseThrow());
+    return run()
+        .exceptionally(
+            silence -> List.of(Check.of("seed", false, seed + " does not answer", remedy)));
+  }
+
+  private CompletionStage<List<Check>> ask() {
+    long sentMillis = System.currentTimeMillis();
+    ActorRef<Probe> forwarder =
+        system.systemActorOf(
+            Behaviors.receiveMessage(this::forward), "probe-" + UUID.randomUUID(), Props.empty());
+    return OpenCalls.get(system)
+        .<Probe, Probed>ask(forwarder, Probe::new, TIMEOUT)
+        .thenApply(
+            answer ->
+                List.of(
+                    settings(system.settings().config(), seed, answer),
+                    clock(seed, sentMillis, answer.nowMillis(), System.currentTimeMillis())));
+  }
+
+  private Behavior<Probe> forward(Probe probe) {
+    new PeerRefs(system).tellAt(seed, PeerActor.INSPECTION, probe);
+    return Behaviors.stopped();
+  }
+
+  /** Counts only the difference that the round trip cannot explain. */
+  static Check clock(String seed, long sentMillis, long theirMillis, long receivedMillis) {
+    long skewMillis = Math.max(sentMillis - theirMillis, theirMillis - receivedMillis);
+    String found =
+        skewMillis > 0
+            ? "differs by %d ms".formatted(skewMillis)
+            : "agrees within %d ms".formatted(receivedMillis - sentMillis);
+    return Check.of(
+        "clock",
+        skewMillis <= MAX_SKEW_MILLIS,
+        "the clock of %s %s".formatted(seed, found),
+        "run NTP on both machines, because deadlines and schedules use these clocks");
+  }
+
+  private static Check settings(Config own, String seed, Probed theirs) {
+    int expect = own.getInt("mesh.expect");
+    if (!theirs.meshName().equals(own.getString("mesh.name"))) {
+      return Check.of(
+          "seed",
+          false,
+          "%s belongs to the mesh '%s'".formatted(seed, theirs.meshName()),
+          "correct --seeds or mesh.name");
+    } else if (theirs.isFounded()) {
+      return new Check("expect", seed + " has a mesh already", Optional.empty());
+    }
+    boolean fits = expect == theirs.expect() || expect == 0 || theirs.expect() == 0;
+    return Check.of(
+        "expect",
+        fits,
+        "%s expects %d founders, and this peer %d".formatted(seed, theirs.expect(), expect),
+        "give all founders the same --expect");
+  }
+}

@@ -1,0 +1,51 @@
+package dev.mesh.peer;
+
+import dev.mesh.peer.protocols.PeerContext;
+import dev.mesh.persistence.serialization.WireMessage;
+import java.util.List;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/** Answers questions of operators about this peer. It has no state. */
+public final class InspectionActor {
+  private InspectionActor() {}
+
+  sealed interface Command {}
+
+  /** The question of {@code mesh doctor}, which may come from outside the mesh. */
+  public record Probe(ActorRef<Probed> replyTo) implements Command, WireMessage.ToAnyMesh {}
+
+  /**
+   * A peer's settings for founding a mesh, and its wall clock.
+   *
+   * @param isFounded whether the peer's mesh exists already, so that {@code expect} no longer
+   *     matters
+   */
+  public record Probed(String meshName, int expect, boolean isFounded, long nowMillis)
+      implements WireMessage.ToAnyMesh {}
+
+  record GetStack(String task, ActorRef<HandlerStack> replyTo) implements Command, WireMessage {}
+
+  record HandlerStack(List<String> frames) implements WireMessage {}
+
+  static Behavior<Command> create(PeerContext peer, Function<String, List<String>> stackOfTask) {
+    return Behaviors.receiveMessage(
+        command -> {
+          if (command instanceof Probe it) {
+            var own = peer.settings().discovery();
+            it.replyTo()
+                .tell(
+                    new Probed(
+                        own.meshName(),
+                        own.expect(),
+                        peer.state().directory().isFounded(),
+                        System.currentTimeMillis()));
+          } else if (command instanceof GetStack it) {
+            it.replyTo().tell(new HandlerStack(stackOfTask.apply(it.task())));
+          }
+          return Behaviors.same();
+        });
+  }
+}

@@ -1,0 +1,92 @@
+// Builds elements. Data of the mesh only ever becomes text nodes, so it cannot inject markup.
+
+const SVG_TAGS = new Set(['svg', 'g', 'line', 'circle', 'path', 'text']);
+const SHORT_TEXT = 22;
+const SYMBOLS = { good: '✓', warn: '!', bad: '✕', busy: '▸', quiet: '○' };
+const STATES = {
+  good: ['up', 'healthy', 'completed', 'approved', 'yes'],
+  warn: ['suspect', 'degraded', 'expired', 'stopped'],
+  bad: ['failed', 'no-quorum', 'rejected', 'no'],
+  busy: ['running', 'awarded', 'open'],
+};
+
+const isShown = value => value !== undefined && value !== null && value !== false && value !== '';
+
+/** Makes an element from `tag.class.class`, optional attributes, and children. */
+export function el(selector, ...children) {
+  const [tag, ...classes] = selector.split('.');
+  const element = SVG_TAGS.has(tag)
+    ? document.createElementNS('http://www.w3.org/2000/svg', tag)
+    : document.createElement(tag);
+  classes.forEach(name => element.classList.add(name));
+  const attributes = children[0]?.constructor === Object ? children.shift() : {};
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name.startsWith('on')) element[name] = value;
+    else if (isShown(value)) element.setAttribute(name, value);
+  }
+  element.append(...children.flat(Infinity).filter(isShown));
+  return element;
+}
+
+/** Replaces the content of an element. Unchanged nodes stay, and with them the focus and selected text. */
+export function fill(element, ...content) {
+  patch(element, el('div', content));
+}
+
+function patch(shown, wanted) {
+  const children = [...wanted.childNodes];
+  children.forEach((child, i) => {
+    const old = shown.childNodes[i];
+    if (!old) shown.append(child);
+    else if (old.cloneNode().isEqualNode(child.cloneNode())) patch(old, child);
+    else old.replaceWith(child);
+  });
+  [...shown.childNodes].slice(children.length).forEach(rest => rest.remove());
+}
+
+export const toneOf = state => Object.keys(STATES).find(tone => STATES[tone].includes(state)) ?? 'quiet';
+export const symbolOf = state => SYMBOLS[toneOf(state)];
+
+/** Shows a state by colour, symbol and word, so that no reader depends on colour. */
+export const badge = (text, tone = toneOf(text)) =>
+  el(`span.badge.${tone}`, el('span', { 'aria-hidden': 'true' }, `${SYMBOLS[tone]} `), text);
+
+export const lines = items => items.map(item => el('div', item));
+export const number = value => value?.toLocaleString(undefined, { maximumFractionDigits: 2 });
+export const figure = (label, value) => isShown(value) && el('div.card', el('p.quiet', label), el('p.large', value));
+
+export function time(iso) {
+  const date = new Date(iso);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return iso && el('time', { datetime: iso, title: iso }, isToday ? date.toLocaleTimeString() : date.toLocaleString());
+}
+
+/** Makes a table. `columns` maps each heading to a function that makes a row's cell. */
+export function table(rows, whenEmpty, columns) {
+  if (rows.length === 0) return el('p.card.quiet', whenEmpty);
+  const wrapped = content => el(typeof content === 'string' && content.length <= SHORT_TEXT ? 'div.short' : 'div', content);
+  const cells = row =>
+    Object.entries(columns).map(([label, cell]) => el('td', { 'data-label': label }, wrapped(cell(row))));
+  return el('table',
+    el('thead', el('tr', Object.keys(columns).map(label => el('th', { scope: 'col' }, label)))),
+    el('tbody', rows.map(row => el('tr', cells(row)))));
+}
+
+export const field = (label, attributes) => el('label', label, el('input', attributes));
+
+/** Makes a form with one button. The text that `action` returns or throws appears beside the button. */
+export function form(label, action, ...fields) {
+  const button = el('button', label);
+  const outcome = el('output');
+  async function onsubmit(event) {
+    event.preventDefault();
+    button.disabled = true;
+    try {
+      fill(outcome, await action(Object.fromEntries(new FormData(event.target)), text => fill(outcome, text)));
+    } catch (failure) {
+      fill(outcome, badge(failure.message, 'bad'));
+    }
+    button.disabled = false;
+  }
+  return el('form.row', { onsubmit, 'aria-label': label }, fields, button, outcome);
+}

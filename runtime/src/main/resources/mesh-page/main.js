@@ -1,0 +1,83 @@
+// Shows the view that the address names, and keeps it up to date.
+//
+// A view is a function that returns elements. Its argument has `live(path, render)`, which returns an
+// element that is rendered again whenever the answer of that route changes.
+
+import { readEvents, useToken } from './api.js';
+import { badge, el, field, fill, form } from './dom.js';
+import { groups, overview, peers } from './cluster.js';
+import { decisions, locks, schedules } from './coordination.js';
+import { metrics } from './metrics.js';
+import { task, tasks } from './tasks.js';
+
+const VIEWS = new Map(Object.entries({ '': overview, peers, groups, tasks, decisions, locks, schedules, metrics }));
+const RECONNECT_MILLIS = 2000;
+const main = document.querySelector('main');
+const connection = document.querySelector('#connection');
+
+/** The parts of the current view, by the names of their events. */
+let parts;
+let stream;
+
+function show() {
+  const [path, query] = location.hash.slice(2).split('?');
+  const [name, id] = path.split('/');
+  const view = name === 'tasks' && id ? task : VIEWS.get(name) ?? (() => [el('h1', 'There is no such page')]);
+  parts = new Map([['health', { path: '/v1/health', element: connection, render: healthBadge }]]);
+  main.replaceChildren(el('div', view({ id, query: new URLSearchParams(query), live })));
+  document.title = `${main.querySelector('h1').textContent} · Mesh`;
+  document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
+  connect();
+}
+
+function live(path, render, renderProblem = message => el('p.card', badge(message, 'bad'))) {
+  const element = el('div', el('p.quiet', 'Loading…'));
+  parts.set('abcdef'[parts.size], { path, element, render, renderProblem });
+  return element;
+}
+
+const healthBadge = ({ status, peer }) =>
+  status === 'ok' ? badge(`live from ${peer}`, 'good') : badge(`${peer} is ${status}; its data may be old`, 'warn');
+
+/** Follows the parts of the view. A hidden tab has no stream, because browsers allow only a few. */
+async function connect() {
+  stream?.abort();
+  stream = new AbortController();
+  const { signal } = stream;
+  const paths = new URLSearchParams([...parts].map(([name, part]) => [name, part.path]));
+  while (!signal.aborted && !document.hidden) {
+    const failure = await readEvents(`/v1/live?${paths}`, signal, update).catch(error => error);
+    if (signal.aborted) return;
+    if (failure?.status === 401) return askForToken();
+    document.body.classList.add('stale');
+    fill(connection, badge(failure?.status ? failure.message : 'no connection; this is old data', 'bad'));
+    await new Promise(resolve => setTimeout(resolve, RECONNECT_MILLIS));
+  }
+}
+
+function update(name, { status, body }) {
+  const part = parts.get(name);
+  fill(part.element, status === 200 ? part.render(body) : part.renderProblem(body.message));
+  document.body.classList.remove('stale');
+}
+
+function askForToken() {
+  function signIn({ token }) {
+    useToken(token.trim());
+    show();
+  }
+  document.body.classList.remove('stale');
+  fill(connection);
+  main.replaceChildren(
+    el('h1', 'This mesh needs a valid token'),
+    el('p', 'An operator makes one with ', el('code', 'mesh token add NAME --role read'), '. It stays in this tab.'),
+    form('Sign in', signIn, field('Token', { name: 'token', type: 'password', required: true, pattern: '[ -~]+' })));
+}
+
+addEventListener('hashchange', () => {
+  show();
+  main.focus({ preventScroll: true });
+  scrollTo(0, 0);
+});
+document.addEventListener('visibilitychange', connect);
+show();
