@@ -51,7 +51,7 @@ public final class Doctor {
 
   /**
    * @param given from {@link MeshNode#configuration}
-   * @throws ConfigException if a peer would refuse these settings
+   * @throws com.typesafe.config.ConfigException if a peer would refuse these settings
    */
   public Doctor(Config given) {
     this.folder = MeshSettings.of(given).dataDir().toAbsolutePath();

@@ -65,7 +65,8 @@ public final class PbftTransport implements AutoCloseable {
     /**
      * Checks a message.
      *
-     * @throws InvalidMessageException if no correct participant sends such a message
+     * @throws dev.mesh.protocols.pbft.message.InvalidMessageException if no correct participant
+     *     sends such a message
      */
     PbftMessage verify(PeerId from, Bytes message);
 
