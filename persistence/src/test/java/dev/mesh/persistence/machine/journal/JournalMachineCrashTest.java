@@ -66,6 +66,7 @@ class JournalMachineCrashTest {
       MachineProbe one = new MachineProbe(LocalGroup.open(store, new GroupId(1)));
       MachineProbe two = new MachineProbe(LocalGroup.open(store, new GroupId(2)));
       one.append("id", one.claim("id"), "w", 1, "a");
+      assertEquals(1, one.events("id").size()); // a query waits for the queued writes of its group
       assertEquals(0, two.machine.appliedIndex());
       assertEquals(List.of(), two.events("id"));
       assertEquals(2, LocalGroup.open(store, new GroupId(1)).appliedIndex());
