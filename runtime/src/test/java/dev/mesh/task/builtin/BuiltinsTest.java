@@ -238,7 +238,7 @@ class BuiltinsTest {
 
     @Override
     public void sleep(Duration duration) {
-      throw new UnsupportedOperationException("no built-in kind sleeps");
+      throw new UnsupportedOperationException("no kind in this test sleeps");
     }
 
     @Override
