@@ -36,7 +36,7 @@ public class Stock {
   record Delivered(String order, int items) implements Message {}
   record Book(Delivered delivery, ActorRef<Integer> replyTo) implements Message {}
 
-  /** The journal: an actor that keeps the items by order. So a task that runs twice is booked once. */
+  /** A persistent actor that stores the item count under the order id, so a task that runs twice counts once. */
   static class Shelf extends EventSourcedBehavior<Book, Delivered, Map<String, Integer>> {
     Shelf() {
       super(PersistenceId.of("Shelf", "main"));
@@ -63,7 +63,7 @@ public class Stock {
   }
 
   public static void main(String[] args) {
-    Thread.currentThread().setContextClassLoader(Stock.class.getClassLoader()); // for java Stock.java
+    Thread.currentThread().setContextClassLoader(Stock.class.getClassLoader()); // needed when run from source
     Config own = ConfigFactory.parseMap(Map.of("mesh.data-dir", args[0])).withFallback(SETTINGS);
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "stock", ConfigFactory.load(own));
     Mesh mesh = join(Mesh.get(system).ready());

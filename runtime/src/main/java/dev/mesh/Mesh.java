@@ -133,8 +133,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns a lock under this peer's own session. Each request competes with all others, also with
-   * those of this peer. The locks of a {@link Session} are re-entrant instead.
+   * Returns a lock under this peer's own session. The lock is not re-entrant: each request competes with all other requests, including those from this peer. For a re-entrant lock, use a {@link Session}.
    */
   @Override
   public MeshLock lock(String name) {
@@ -166,7 +165,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Opens another session, which this peer keeps alive until it is closed.
+   * Opens another session. This peer renews the session until the session is closed.
    *
    * @param owner the name under which {@code mesh locks} and elections show the session
    * @param timeout how long the session outlives this peer: 2 seconds to 10 minutes
@@ -252,7 +251,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the offences that this peer has seen, and those that gossip has brought, newest first.
+   * Returns the offences (protocol violations) that this peer has seen itself or learned of by gossip, newest first.
    */
   public List<Offence.Sighting> evidence() {
     return peer.evidence().all();
@@ -267,9 +266,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Takes this peer out of the mesh for good: other peers copy its replicas, then it is removed
-   * from the registry. The stage completes empty when that is done, or with the reason why it is
-   * impossible. Stop the peer afterwards. If it starts again on the same folder, it joins as a new
+   * Takes this peer out of the mesh for good: other peers copy its replicas, then this peer is removed from the registry. The stage completes with an empty value when the peer has left, or with the reason why the peer cannot leave. Stop the peer afterwards. If it starts again on the same folder, it joins as a new
    * member.
    */
   public CompletionStage<Optional<String>> leave() {

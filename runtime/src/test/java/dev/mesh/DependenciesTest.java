@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
 import org.w3c.dom.NodeList;
 
-/** Keeps dependencies that only launched peers need away from embedding applications. */
+/** Checks that an application that embeds the mesh does not inherit the dependencies of standalone peers. */
 class DependenciesTest {
   @Test
   void theLibrariesOfLaunchedPeersAreOptionalDependencies() throws Exception {

@@ -38,7 +38,7 @@ class EndedMeshTest {
 
   @TempDir Path folder;
 
-  /** A call and its name, which identifies a call without an answer. */
+  /** A call and its name. The name shows which call got no answer. */
   private record Made(String name, CompletionStage<?> answer) {}
 
   private final Map<String, Function<Mesh, CompletionStage<?>>> offered = new TreeMap<>();
@@ -100,7 +100,7 @@ class EndedMeshTest {
       String name = names.get(random.nextInt(names.size()));
       CompletableFuture<?> answer = call(mesh, name).toCompletableFuture();
       made.add(new Made(name, answer));
-      // A few hundred calls at once, not an overload.
+      // Wait briefly, so that only a few hundred calls are open and the peer is not overloaded.
       answer
           .handle((done, failure) -> null)
           .completeOnTimeout(null, 5, TimeUnit.MILLISECONDS)

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.pattern.Patterns;
 
-/** Holds the architecture: no package cycles, and modules and layers that depend downward only. */
+/** Enforces the architecture: no package cycles, and modules and layers that depend downward only. */
 @AnalyzeClasses(packages = "dev.mesh", importOptions = ImportOption.DoNotIncludeTests.class)
 class LayersTest {
 
@@ -106,7 +106,7 @@ class LayersTest {
           .dependOnClassesThat()
           .resideInAnyPackage("dev.mesh.peer..", "dev.mesh.groups..", "dev.mesh.protocols.raft..");
 
-  /** The pom makes these optional, so that applications do not inherit them. */
+  /** The pom makes these libraries optional, so that applications do not inherit them. */
   @ArchTest
   static final ArchRule onlyTheCommandLineUsesOptionalDependencies =
       noClasses()
@@ -117,7 +117,7 @@ class LayersTest {
           .resideInAnyPackage(
               "ch.qos.logback..", "picocli..", "org.HdrHistogram..", "org.bouncycastle..");
 
-  /** These are optional, too: only launched peers have an HTTP server. */
+  /** The MCP and Micrometer libraries are optional, too: only standalone peers have an HTTP server. */
   @ArchTest
   static final ArchRule onlyTheServerUsesMcpAndMicrometer =
       noClasses()
@@ -130,8 +130,7 @@ class LayersTest {
           .resideInAnyPackage("io.modelcontextprotocol..", "reactor..", "io.micrometer..");
 
   /**
-   * A future that an actor or a timer completes must come from {@link OpenCalls}, which ends it
-   * when the actor system terminates. The rule leaves out futures that only the store or the
+   * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes the future when the actor system terminates. The rule leaves out futures that only the store or the
    * process completes.
    */
   @ArchTest

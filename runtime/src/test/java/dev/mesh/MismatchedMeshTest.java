@@ -40,7 +40,7 @@ class MismatchedMeshTest {
   }
 
   @Test
-  void aPeerWithAnotherNumberFailsAndNamesTheSettingToCorrect() {
+  void aPeerWithAnotherNumberOfGroupsFailsAndNamesTheSettingToCorrect() {
     withMesh(
         "", mesh -> await().atMost(PATIENCE).until(() -> mesh.state().directory().isFounded()));
     assertFails(

@@ -13,8 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Lets the JVMs of all tests share the classes that a peer loads (class-data sharing), so that they
- * start faster. The first use runs a peer once to write the archive. If that fails, JVMs start
- * without it.
+ * start faster. The first use runs a peer once to write the archive. If that fails, JVMs start without an archive.
  */
 final class ClassArchive {
   /**
@@ -23,13 +22,13 @@ final class ClassArchive {
    */
   static final String CLASS_PATH = entries(true) + File.pathSeparator + entries(false);
 
-  /** The options for a JVM with that class path. */
+  /** The options for a JVM with {@link #CLASS_PATH}. */
   static final List<String> OPTIONS = write();
 
   private ClassArchive() {}
 
   /**
-   * Leaves out the multi-node testkit, because Pekko refuses to start with modules of different
+   * Returns either the jars or the folders of the class path. Leaves out the multi-node testkit, because Pekko refuses to start with modules of different
    * versions.
    */
   private static String entries(boolean jars) {
@@ -58,7 +57,7 @@ final class ClassArchive {
             options,
             PeerProcess.MAIN,
             arguments)) {
-      // Awaitility's own thread would wait for the initialization of this class.
+      // Poll in this thread: any other thread would block until this class is initialized.
       await("a peer for the class archive")
           .pollInSameThread()
           .atMost(TestPeer.TIMEOUT)

@@ -67,7 +67,7 @@ final class InJvmPeer implements TestPeer {
         .until(client()::health, Optional.of(wanted)::equals);
   }
 
-  /** Unplugs the peer first, so that the others hear nothing of its end. */
+  /** Unplugs the peer first, so that the other peers get no message about its shutdown. */
   @Override
   public void kill() {
     setUnplugged.accept(true);

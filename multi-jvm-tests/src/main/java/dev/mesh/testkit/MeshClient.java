@@ -68,7 +68,7 @@ public final class MeshClient {
     return get("/v1/health").body().path("peer").asText();
   }
 
-  /** Returns the id of the peer that leads a group, or empty if this peer does not know it. */
+  /** Returns the id of the peer that leads a group, or empty if this peer knows no leader. */
   public Optional<String> leader(GroupId group) {
     try {
       for (JsonNode found : get("/v1/consensus").body()) {
@@ -111,14 +111,14 @@ public final class MeshClient {
     }
   }
 
-  /** Returns the status of all peers that this one knows, by id. */
+  /** Returns the status of all peers that this peer knows, by id. */
   public Map<String, String> peers() {
     Map<String, String> peers = new TreeMap<>();
     peerDetails().forEach((id, peer) -> peers.put(id, peer.path("status").asText()));
     return peers;
   }
 
-  /** Returns all details of the peers that this one knows, by id. */
+  /** Returns all details of the peers that this peer knows, by id. */
   public Map<String, JsonNode> peerDetails() {
     Map<String, JsonNode> peers = new TreeMap<>();
     get("/v1/peers").body().forEach(peer -> peers.put(peer.path("id").asText(), peer));

@@ -149,7 +149,7 @@ public final class MeshCluster {
         "peer %d is another process; use client(%d), or mode = ONE_JVM".formatted(index, index));
   }
 
-  /** Ends a peer without a word to the others. It keeps its data. */
+  /** Kills a peer without notifying the other peers. The peer keeps its data. */
   public void kill(int index) {
     peer(index).kill();
     stopped.add(index);

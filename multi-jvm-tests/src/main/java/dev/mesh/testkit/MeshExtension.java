@@ -21,7 +21,7 @@ final class MeshExtension implements BeforeEachCallback, AfterEachCallback, Para
     cluster.awaitHealthy();
   }
 
-  /** Returns the annotation of the test's method, or else that of the nearest class. */
+  /** Returns the annotation of the test's method, or else the annotation of the nearest class. */
   private static MeshTest annotation(ExtensionContext context) {
     return AnnotationSupport.findAnnotation(context.getElement(), MeshTest.class)
         .orElseGet(() -> annotation(context.getParent().orElseThrow()));

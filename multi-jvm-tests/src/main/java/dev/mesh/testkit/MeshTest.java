@@ -8,8 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Runs a JUnit 5 test with a new, healthy mesh, which a parameter of the type {@link MeshCluster}
- * receives. On a method, this annotation replaces {@code @Test}. On a class, it gives each test its
+ * Runs a JUnit 5 test with a new, healthy mesh. The test receives the mesh as a parameter of type {@link MeshCluster}. On a method, this annotation replaces {@code @Test}. On a class, it gives each test its
  * own mesh.
  *
  * <p>If the test fails, the logs of its processes stay in {@code target/jvm-logs/CLASS.METHOD}.
@@ -36,7 +35,7 @@ public @interface MeshTest {
 
   Mode mode() default Mode.PROCESSES;
 
-  /** Whether the peers are the replicas of a trust list for pBFT. There must be 4 or 7. */
+  /** Whether the peers are pBFT replicas with a common trust list. This requires 4 or 7 peers. */
   boolean pbft() default false;
 
   /** The code that runs at every peer. */

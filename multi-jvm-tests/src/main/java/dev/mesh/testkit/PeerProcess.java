@@ -27,7 +27,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
   private ChildJvm jvm;
 
   /**
-   * @param address the address at which it serves clients
+   * @param address the address at which the peer serves clients
    * @param commandPrefix the command that runs the peer in another environment; empty for none
    * @param arguments the arguments of {@code mesh}
    */
@@ -63,7 +63,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
             arguments);
   }
 
-  /** Returns the words that start {@code mesh} in a script. */
+  /** Returns the command line that starts {@code mesh} in a script. */
   public static List<String> meshCommand() {
     return ChildJvm.javaCommand(ClassArchive.CLASS_PATH, ClassArchive.OPTIONS, MAIN);
   }

@@ -24,7 +24,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 
 /**
- * A network between peers on this machine whose links can be cut, without any privileges.
+ * A network between peers on this machine. Its links can be cut without any privileges.
  * Thread-safe.
  *
  * <p>Peer <i>n</i> listens on {@code 127.0.2.n} and connects from there, but tells the others that

@@ -33,7 +33,7 @@ public interface TestPeer {
   void awaitHealth(String wanted);
 
   /**
-   * Ends the peer without a word to the others, like SIGKILL. Does nothing if the peer does not
+   * Ends the peer without notifying the other peers, like SIGKILL. Does nothing if the peer does not
    * run.
    */
   void kill();

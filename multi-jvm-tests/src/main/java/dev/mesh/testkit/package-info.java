@@ -1,6 +1,6 @@
 /**
  * Tests applications against a real mesh, with real faults. Begin with {@link
  * dev.mesh.testkit.MeshTest}, which starts the peers, and {@link dev.mesh.testkit.MeshCluster},
- * which disturbs them.
+ * which injects faults.
  */
 package dev.mesh.testkit;

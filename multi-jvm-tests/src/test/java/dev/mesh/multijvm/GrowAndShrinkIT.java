@@ -33,7 +33,7 @@ class GrowAndShrinkIT {
   private static final int TASK_MILLIS = 100;
   private static final Duration REPLACE_AFTER = Duration.ofMinutes(10);
 
-  /** The log message of a peer whose replicas others have taken over in time. */
+  /** The message that a leaving peer logs if other peers have taken over its replicas in time. */
   private static final String LEFT = "This peer has left the mesh";
 
   @Test
@@ -70,7 +70,7 @@ class GrowAndShrinkIT {
     started.forEach(peer -> peer.awaitHealth("ok"));
   }
 
-  /** Removes a peer by a request to another one, and checks that its process ends. */
+  /** Removes a peer by a request to another peer, and checks that the removed peer's process ends. */
   private static void leave(PeerProcess peer, MeshClient client) {
     client.leave(peer.client().id());
     assertEquals(0, peer.jvm().awaitExit(TestPeer.TIMEOUT));

@@ -151,7 +151,7 @@ class LyingPeerIT {
         "x",
         join(tasks.submit(Task.of("echo").payload("x").agree(5, 3)))
             .value()
-            .asUtf8()); // one run finds no peer
+            .asUtf8()); // there are only four peers for the five runs
     assertEquals(List.of(), peers.get(0).evidence());
     await("the liar loses its reputation")
         .atMost(TestPeer.TIMEOUT)

@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs many tasks of mixed length on peers of unequal speed while one is killed, one is frozen, one
- * is cut off and one joins late. Each task must have one result. The log compares the time with the
- * shortest possible one for the slots that were there.
+ * Runs many tasks of mixed length on peers of unequal speed while one peer is killed, one is frozen, one
+ * is cut off and one joins late. Each task must have one result. The log compares the total time with the shortest time that the available slots would have allowed.
  */
 @Tag("long")
 class MakespanIT {

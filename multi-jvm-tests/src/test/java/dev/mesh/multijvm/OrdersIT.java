@@ -25,8 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs an application whose tasks have durable steps in three processes, kills one and freezes
- * another.
+ * Runs an application in three processes, kills one process and freezes another. The application's tasks have durable steps.
  */
 class OrdersIT {
   private static final int PROCESSES = 3;
@@ -97,7 +96,7 @@ class OrdersIT {
         steps.stream().collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
     assertEquals(ORDERS * STEPS, runs.size());
     int again = steps.size() - runs.size();
-    // At each fault, the steps that ran at that moment run again.
+    // Steps that were in progress at the moment of a fault run again.
     assertTrue(again <= 2 * SLOTS, again + " steps have run again");
 
     int reports = reports().size();

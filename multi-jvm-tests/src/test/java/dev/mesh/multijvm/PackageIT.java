@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Unpacks the tar.gz far from the sources, and runs it. */
+/** Unpacks the tar.gz outside the source tree, and runs it. */
 class PackageIT {
   @Test
   void thePackageRunsTheDemo(@TempDir Path folder) throws Exception {
@@ -22,10 +22,8 @@ class PackageIT {
     }
     List.of("config/deploy/mesh.service", "completions/mesh", "LICENSE")
         .forEach(file -> assertTrue(Files.exists(folder.resolve(file)), file));
-    Files.createFile(
-        folder.resolve(
-            "launcher")); // as if the folder were read-only, so that no archive of classes is
-    // written
+    // This file keeps the launcher from writing a class archive, as a read-only folder would.
+    Files.createFile(folder.resolve("launcher"));
     assertHas(
         "\"verified\":true",
         Programs.run(folder.resolve("bin/mesh").toString(), "demo", "--peers=1", "--json"));

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Restarts all peers one by one, as for an update, while clients use the others. */
+/** Restarts all peers one by one, as for an update, while clients use the peers that are running. */
 @Tag("long")
 class RollingRestartIT {
   private static final Logger LOG = LoggerFactory.getLogger(RollingRestartIT.class);

@@ -100,8 +100,7 @@ class SplitPeersIT {
     }
 
     /**
-     * Returns a peer other than the first that has a replica of the task ledger, which is the group
-     * with the highest number. Three of the four peers have one.
+     * Returns a peer with a replica of the task ledger, but never the first peer. The ledger is the group with the highest number, and has replicas at three of the four peers.
      */
     private int peerWithTasks() {
       Set<String> holders = new TreeMap<>(client(0).voters()).lastEntry().getValue();
@@ -112,8 +111,7 @@ class SplitPeersIT {
     }
 
     /**
-     * Reads all tasks through the isolated peer, and returns how many it answered. Its replica may
-     * lack the latest ones.
+     * Reads all tasks through the isolated peer, and returns how many reads it answered. The peer's replica may lack the latest tasks.
      */
     private long staleReads(int isolated) {
       // All at once, because the peer looks for other replicas for a while before it gives up.

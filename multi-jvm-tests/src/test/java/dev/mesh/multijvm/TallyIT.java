@@ -138,8 +138,7 @@ class TallyIT {
   }
 
   /**
-   * Returns the process that leads the group, as any process with a replica reports it. After a
-   * process has joined, not all of them have a replica.
+   * Returns the process that leads the group, as reported by any process that has a replica. Once another process has joined, not every process has a replica.
    */
   private static Application leader(List<Application> among) {
     return await("there is a leader")

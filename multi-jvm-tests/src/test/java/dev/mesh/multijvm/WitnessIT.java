@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two machines and a witness. */
+/** Tests a mesh of two ordinary peers and a witness: a peer that holds replicas but runs no tasks. */
 @Tag("long")
 class WitnessIT {
   @Test

@@ -21,8 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
  * The calls that a peer has accepted in one actor system and not answered yet. Every future that
- * waits for an actor or a timer is opened here, so that it always ends: with its answer, at its
- * time limit, or with the actor system. After the system has ended, a new call fails at once.
+ * waits for an actor or a timer is registered ("opened") here, so that it always completes: when its answer arrives, when its time limit expires, or when the actor system ends. After the system has ended, a new call fails at once.
  *
  * <p>The JDK's timer checks the limits every 100 ms, because the actor system's own timers stop
  * when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands of
@@ -37,7 +36,7 @@ public final class OpenCalls implements Extension {
   private final ExtendedActorSystem system;
   private final Shard[] shards = new Shard[SHARDS];
 
-  /** Whether a check is scheduled. There is none while no open call has a limit. */
+  /** Whether a check of the time limits is scheduled. Checks run only while some open call has a limit. */
   private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
   private OpenCalls(ExtendedActorSystem system) {
@@ -62,18 +61,18 @@ public final class OpenCalls implements Extension {
     /**
      * Returns the failure, which should say whether the outcome is known.
      *
-     * @param why why there is no answer, as the beginning of a sentence
+     * @param why the reason for the missing answer, worded as the beginning of a sentence
      * @param uncertain whether an attempt may have taken effect, or still may
      */
     Throwable failure(String why, boolean uncertain);
   }
 
   /**
-   * A future that {@link OpenCalls} ends if nothing else does. The code that carries out the call
+   * A future that {@link OpenCalls} fails if no other code completes it in time. The code that carries out the call
    * reports each attempt, so that the failure can say whether the call may have taken effect.
    */
   public abstract static class Call<T> extends CompletableFuture<T> implements Unanswered {
-    // Guarded by the shard, which is null until the call is opened.
+    // Guarded by the shard's lock. The field shard is null until the call is opened.
     private Shard shard;
     private Call<?> previous;
     private Call<?> next;
@@ -104,7 +103,7 @@ public final class OpenCalls implements Extension {
       underWay = false;
     }
 
-    /** Forbids further attempts. Returns whether one may have taken effect. */
+    /** Forbids further attempts. Returns whether an earlier attempt may have taken effect. */
     protected final synchronized boolean endAttempts() {
       ended = true;
       return uncertain || underWay;
@@ -116,7 +115,7 @@ public final class OpenCalls implements Extension {
       try {
         failure = failure(why, endAttempts());
       } catch (RuntimeException e) {
-        failure = e; // the calls after this one must end, too
+        failure = e; // not rethrown, because the caller may have more calls to fail
       }
       completeExceptionally(failure);
     }
@@ -178,7 +177,7 @@ public final class OpenCalls implements Extension {
       head.next = head;
     }
 
-    /** Returns false if the actor system has ended. */
+    /** Adds a call. Returns false instead if the actor system has ended. */
     synchronized boolean add(Call<?> call, int checks) {
       if (ended) {
         return false;
@@ -302,7 +301,7 @@ public final class OpenCalls implements Extension {
   }
 
   /**
-   * Makes the call {@code next} after a pause.
+   * Starts the operation {@code next} after a pause.
    *
    * @param unanswered makes the failure if the actor system ends during the pause
    */

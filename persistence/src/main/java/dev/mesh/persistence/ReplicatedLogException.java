@@ -4,7 +4,7 @@ package dev.mesh.persistence;
 public class ReplicatedLogException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The kind of failure, by what the caller can do about it. */
+  /** The kind of failure. The kinds differ in what the caller can do next. */
   public enum Reason {
     /** This peer cannot reach a majority or is not ready yet. Nothing was proposed. */
     UNAVAILABLE,

@@ -12,8 +12,7 @@ import org.apache.pekko.actor.Extension;
 
 /**
  * The {@link ReplicatedLog} of an actor system. The runtime registers it once the logs of this
- * peer's groups have recovered. Before that, every call fails at once with {@code UNAVAILABLE}: a
- * persistent actor that waited in its recovery would hold back the recovery of others. A Pekko
+ * peer's groups have recovered. Before that, every call fails at once with {@code UNAVAILABLE}. Calls do not wait, because a persistent actor that waits during its recovery delays the recovery of other actors. A Pekko
  * extension; thread-safe.
  */
 public final class ReplicatedLogExtension implements Extension {
@@ -39,7 +38,7 @@ public final class ReplicatedLogExtension implements Extension {
     return available.minimalCompletionStage();
   }
 
-  /** Returns the current log. Call it again for each use, as the log may be replaced. */
+  /** Returns the current log. Do not cache the result, because the log may be replaced. */
   public ReplicatedLog log() {
     return log;
   }

@@ -5,10 +5,10 @@ import java.time.Duration;
 
 /**
  * The settings of the replicated Pekko plugins: the section {@code mesh.persistence.replicated} and
- * what they need of {@code mesh.replication}. A value out of bounds is refused with an error that
+ * some keys of {@code mesh.replication}. A value out of bounds is refused with an error that
  * names the key, the value and the remedy.
  *
- * @param groups the number of groups that share the slices
+ * @param groups the number of groups among which the persistence ids are divided, see {@link Slices}
  * @param maxCommandBytes the largest command that a group accepts
  * @param retryTimeout how long a call is repeated while its outcome is unknown or the load is too
  *     high

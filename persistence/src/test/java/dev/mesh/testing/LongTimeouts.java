@@ -6,9 +6,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives every condition that a test waits for a minute, because a busy machine can be ten times
- * slower. JUnit finds this extension by itself. The time-outs of test probes are in the parent's
- * pom.
+ * Lets tests wait up to one minute for each condition, because a busy machine can be ten times
+ * slower. JUnit finds this extension by itself. The time-outs of test probes are in the parent POM.
  */
 public final class LongTimeouts implements BeforeAllCallback {
   @Override

@@ -15,7 +15,7 @@ public final class BinaryWriter {
   private final boolean canGrow;
   private ByteBuffer out;
 
-  /** Writes into an array that grows; {@code expectedBytes} are reserved. */
+  /** Writes into a growing array whose initial size is {@code expectedBytes}. */
   public BinaryWriter(int expectedBytes) {
     out = ByteBuffer.allocate(Math.max(expectedBytes, Long.BYTES));
     canGrow = true;
@@ -35,7 +35,7 @@ public final class BinaryWriter {
     return this;
   }
 
-  /** Writes the position of a constant in its enum, which must not change. */
+  /** Writes the ordinal of a constant, so the order of the enum's constants must not change. */
   @SuppressWarnings("EnumOrdinal")
   public BinaryWriter constant(Enum<?> value) {
     return u8(value.ordinal());

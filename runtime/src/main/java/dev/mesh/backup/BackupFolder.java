@@ -24,8 +24,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * A folder with one subfolder for each backup, named by its time. Unchanged files are hard links to
- * those of the backup before. So each backup is whole, and any of them can be deleted.
+ * A folder with one subfolder for each backup, named by its time. Unchanged files are hard links to the files of the previous backup. So each backup is complete, and any backup can be deleted.
  */
 public record BackupFolder(Path root) {
   private static final String MANIFEST = "backup.json";
@@ -40,7 +39,7 @@ public record BackupFolder(Path root) {
 
   public record Saved(Path path, long copiedBytes, long reusedBytes) {}
 
-  /** Downloads and checks a backup. Its subfolder appears only when all of it is on disk. */
+  /** Downloads and checks a backup. The subfolder appears only when the whole backup is on disk. */
   public Saved save(Manifest manifest, Download download) throws IOException {
     Path target = Files.createDirectories(root).resolve(NAME.format(Instant.now()));
     Optional<Path> previous = latest();

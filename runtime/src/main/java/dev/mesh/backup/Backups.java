@@ -31,8 +31,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Leads a backup at the peer that the operator asks. It finds each group's commit index, so the
- * backup has every write that was acknowledged before it began. Stages fail with {@link
+ * Coordinates a backup, on the peer that receives the operator's request. It reads each group's commit index first, so the backup contains every write that was acknowledged before the backup began. Stages fail with {@link
  * ReplicatedLogException}. Thread-safe.
  */
 public record Backups(
@@ -41,7 +40,7 @@ public record Backups(
     PeerRefs refs,
     PeerState state,
     GroupOperations operations) {
-  /** A peer reads its whole store in this time, to compute the checksums. */
+  /** How long a peer may take to answer. Long, because the peer may have to read its whole store to compute the checksums. */
   public static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   public CompletionStage<Manifest> begin() {
@@ -81,8 +80,7 @@ public record Backups(
   }
 
   /**
-   * Chooses few peers, and the same ones each time, because the next backup can then reuse their
-   * files.
+   * Chooses the peer from which a group is copied. Prefers peers that are already chosen for other groups. The choice is deterministic, so that the next backup can reuse the same peers' files.
    */
   private static PeerId chooseSource(GroupOverview group, Set<PeerId> chosen) {
     List<PeerId> able =
@@ -117,7 +115,7 @@ public record Backups(
         .thenApply(Answer::chunk);
   }
 
-  /** Lets the peers delete their checkpoints. */
+  /** Tells the peers to delete their checkpoints. */
   public void end(String id) {
     state
         .registry()

@@ -28,8 +28,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * Makes a checkpoint of this peer's store for a backup, and serves its files. There is one
- * checkpoint at a time. It keeps old files on disk, so it is deleted when nobody reads it. The
- * actor waits for the disk.
+ * checkpoint at a time. A checkpoint keeps old files on disk, so the actor deletes a checkpoint that is no longer being read. The actor blocks on disk I/O.
  */
 public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Command> {
   private static final Duration IDLE_TIME = Duration.ofMinutes(10);
@@ -39,7 +38,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
 
   public sealed interface Command {}
 
-  /** Makes a checkpoint once this peer has applied each group up to its index. */
+  /** Makes a checkpoint once this peer has applied each group's log up to the index given in {@code groups}. */
   record Create(String backup, List<Manifest.Group> groups, ActorRef<Answer> replyTo)
       implements Command, WireMessage {}
 
@@ -75,7 +74,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
     this.state = state;
     this.store = store;
     this.folder = store.folder().resolve("checkpoint");
-    context.getSelf().tell(new Delete(backup)); // a crash may have left one
+    context.getSelf().tell(new Delete(backup)); // a crash may have left a checkpoint behind
   }
 
   @Override

@@ -16,10 +16,10 @@ import java.util.zip.CheckedInputStream;
  *
  * @param id names the checkpoints at the peers while the backup is under way
  * @param slicedGroups the mesh's {@code mesh.replication.groups}
- * @param groups all groups but group 0, which a restored mesh writes again
+ * @param groups all groups but group 0, which a restore creates from scratch
  */
 public record Manifest(String id, int slicedGroups, List<Group> groups, List<StoreFile> files) {
-  /** A group at one commit index, and the peer whose checkpoint has it. */
+  /** A group at one commit index, and the peer whose checkpoint contains the group. */
   public record Group(int number, String name, long index, String peer) {}
 
   /** A file in a peer's checkpoint. */

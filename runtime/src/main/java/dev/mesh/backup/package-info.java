@@ -1,5 +1,5 @@
 /**
- * Backups of a running mesh, and new meshes from them. {@link dev.mesh.backup.Backups} lets a few
+ * Backs up a running mesh, and restores a backup as a new mesh. {@link dev.mesh.backup.Backups} lets a few
  * peers make checkpoints of their stores, {@link dev.mesh.backup.BackupFolder} keeps the files, and
  * {@link dev.mesh.backup.Restore} turns them into a data folder. Uses the store, the replicated
  * log, and the peer's state.

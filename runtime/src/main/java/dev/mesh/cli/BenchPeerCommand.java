@@ -44,7 +44,7 @@ final class BenchPeerCommand extends UpCommand {
       names = "--ports",
       required = true,
       paramLabel = "DIR",
-      description = "Folder in which the peer writes its server's port, to a file with its name.")
+      description = "Folder for the file with the server's port. The file is named after the peer.")
   private Path ports;
 
   @Option(
@@ -63,7 +63,7 @@ final class BenchPeerCommand extends UpCommand {
       description = "Serve locks instead: one for each session, or one for all.")
   private LockUse locks;
 
-  @Option(names = "--lock-role", description = "Serve locks only in this role of the lock group.")
+  @Option(names = "--lock-role", description = "Serve locks only while the peer has this role in the lock group.")
   private Role lockRole = Role.LEADER;
 
   @Override
@@ -145,7 +145,7 @@ final class BenchPeerCommand extends UpCommand {
             .thenApply(result -> (long) result.attempt());
   }
 
-  /** Writes the port by an atomic move, so that no reader sees half of it. */
+  /** Writes the port file with an atomic move, so that no reader sees a half-written file. */
   private void writePort(BenchServer server) {
     try {
       Path written = ports.resolve(name() + ".new");

@@ -78,7 +78,7 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     // These loggers warn of clients' mistakes, and of a feature that the tools do not use.
     loggers.getLogger("io.modelcontextprotocol").setLevel(Level.ERROR);
     loggers.getLogger("io.modelcontextprotocol.modern.server.McpServer").setLevel(Level.WARN);
-    // This logger reports a port in use, which "mesh up" already does.
+    // This logger reports that a port is in use, but "mesh up" already prints that error.
     loggers.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
     // This logger warns that there is no default plugin, which the mesh does not need.
     loggers.getLogger("org.apache.pekko.persistence.Persistence").setLevel(Level.ERROR);

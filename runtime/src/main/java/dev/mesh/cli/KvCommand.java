@@ -193,7 +193,7 @@ final class KvCommand implements Runnable {
       name = "usage",
       mixinStandardHelpOptions = true,
       description =
-          "Print how full the group is that stores the namespace. The group may store other"
+          "Print how full the namespace's replication group is. The group may store other"
               + " namespaces, too.")
   void usage(@Mixin ClientOptions mesh, @Mixin KvOptions memory) {
     JsonNode usage = mesh.client().get(memory.path() + "?usage=true");
@@ -260,7 +260,7 @@ final class KvCommand implements Runnable {
     }
   }
 
-  /** Returns the version that an answer has as its {@code ETag}. */
+  /** Reads the version from the {@code ETag} header of a response. */
   private static long version(HttpResponse<byte[]> response) {
     return parseVersion(response.headers().firstValue("ETag").orElse("").replace("\"", ""));
   }

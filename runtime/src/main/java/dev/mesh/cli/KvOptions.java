@@ -12,7 +12,7 @@ class KvOptions {
   @Option(
       names = {"-n", "--namespace"},
       defaultValue = "default",
-      description = "Namespace of the key (default).")
+      description = "Namespace of the key. Default: 'default'.")
   private String namespace;
 
   /** Returns the namespace's route. */

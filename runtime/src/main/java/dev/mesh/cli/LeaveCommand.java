@@ -43,7 +43,7 @@ final class LeaveCommand implements Callable<Integer> {
       defaultValue = "10m",
       converter = DurationConverter.class,
       description =
-          "How long to wait until the peer has left (10m). It continues to leave after that.")
+          "How long to wait until the peer has left (10m). A time-out does not cancel the leave.")
   private Duration wait;
 
   @Override
@@ -77,8 +77,7 @@ final class LeaveCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns whether the peer has left. A peer that has left also stops. So if the leaving peer is
-   * the one that was answering, and now no peer answers, it counts as having left.
+   * Returns whether the peer has left. A peer that has left also stops. So if this command was talking to the leaving peer and now gets no answer from any peer, the leave counts as complete.
    */
   private static boolean hasLeft(MeshClient client, String id, String answering) {
     try {

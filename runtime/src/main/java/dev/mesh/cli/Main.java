@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
  *
  * <p>To add a command, write a class with picocli's {@code @Command} and list it below in {@code
  * subcommands}. A command that asks a peer has a {@code @Mixin} {@link
- * dev.mesh.cli.client.ClientOptions}, which gives it {@code --mesh}, {@code --json}, a client and
+ * dev.mesh.cli.client.ClientOptions}, which provides {@code --mesh}, {@code --json}, a client and
  * the console; {@link DrainCommand} is a short example. To fail, throw a {@link CliException} with
  * an {@link ExitCode}.
  */

@@ -103,7 +103,7 @@ final class McpCommand implements Callable<Integer> {
           .start();
     }
     places.acquire(MAX_REQUESTS); // waits until all requests are answered
-    if (hasRandomName()) { // nobody will come back under this name
+    if (hasRandomName()) { // a random name is never used again, so leave the swarm
       forward(client, member + ALL_TOOLS, LEAVE);
     }
     return ExitCode.DONE;

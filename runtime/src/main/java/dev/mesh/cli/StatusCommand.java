@@ -70,7 +70,7 @@ final class StatusCommand implements Callable<Integer> {
         .count();
   }
 
-  /** Returns a missing node if the peer cannot answer. */
+  /** Sends a GET request. Returns Jackson's {@code MissingNode} if the peer cannot answer. */
   private static JsonNode getIfPossible(MeshClient client, String path) {
     try {
       return client.get(path);
@@ -136,7 +136,7 @@ final class StatusCommand implements Callable<Integer> {
         .toArray(String[]::new);
   }
 
-  /** Lists the members other than the leader or primary, each with what is unusual about it. */
+  /** Lists the members other than the leader or primary, and notes anything unusual about each member. */
   private static String others(JsonNode group) {
     List<String> others = new ArrayList<>();
     for (JsonNode member : group.path("members")) {

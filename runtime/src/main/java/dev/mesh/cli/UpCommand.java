@@ -53,8 +53,7 @@ class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * Stops the peer after a signal. Halts the JVM itself, so that the exit code is 0 and not that of
-   * the signal.
+   * Stops the peer after a signal. Then halts the JVM, so that the process exits with 0 instead of the signal's exit code.
    */
   private static void stop(MeshNode node) {
     if (!node.ended().toCompletableFuture().isDone()) {

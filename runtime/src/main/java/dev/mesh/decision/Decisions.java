@@ -27,7 +27,7 @@ public interface Decisions {
   /** Casts the vote of this peer. */
   CompletionStage<Decision> vote(String id, boolean approve);
 
-  /** Casts the vote of a named voter. The same vote again has no effect. */
+  /** Casts the vote of a named voter. Repeating the same vote has no effect. */
   CompletionStage<Decision> vote(String id, String voter, boolean approve);
 
   default CompletionStage<Decision> get(String id) {
@@ -59,7 +59,7 @@ public interface Decisions {
   /** Acts on approved decisions. */
   @FunctionalInterface
   interface Handler {
-    /** Carries a motion out, and confirms that by returning. It may block. */
+    /** Carries out an approved motion. A normal return confirms that the work is done. This method may block. */
     void handle(Motion motion) throws Exception;
   }
 

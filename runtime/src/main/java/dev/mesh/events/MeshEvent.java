@@ -31,7 +31,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
   }
 
   /**
-   * A peer does not answer {@code by}, which asks others to confirm.
+   * A peer does not answer the peer {@code by}, which asks other peers to confirm the suspicion.
    *
    * @param silent how long the suspect has not answered the peer that recorded the event; empty if
    *     that peer does not ping the suspect
@@ -64,7 +64,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
     }
   }
 
-  /** Another peer suspected this one, which has refuted the suspicion. */
+  /** This peer has refuted another peer's suspicion that it had failed. */
   public record SuspicionRefuted(PeerId by) implements What {
     @Override
     public String text() {

@@ -86,15 +86,14 @@ public final class MeshEvents {
   }
 
   /**
-   * Returns the id of the latest event. If there is none yet, returns an id below that of the
-   * first.
+   * Returns the id of the latest event. If there is none yet, returns a number smaller than the id that the first event will get.
    */
   public synchronized long latestId() {
     return nextId - 1;
   }
 
   /**
-   * Returns the events with greater ids.
+   * Returns the events whose ids are greater than {@code id}.
    *
    * @param id the id of any event, even one of an earlier process. If the id is greater than all
    *     ids in this log, it comes from another peer, and all events are returned
@@ -115,8 +114,7 @@ public final class MeshEvents {
   }
 
   /**
-   * Calls {@code listener} with each event from now on. The caller is the thread that records the
-   * event, so the listener must not block, and may be called by several threads at once.
+   * Calls {@code listener} with each event from now on. The listener runs on the thread that records the event, so it must not block, and it may be called by several threads at once.
    *
    * @return ends the subscription when it is closed
    * @throws IllegalStateException if there are {@value #MAX_LISTENERS} already

@@ -12,14 +12,14 @@ import java.time.Instant;
  *     wrong result
  */
 public record Offence(Kind kind, PeerId accused, String detail, Bytes proof) {
-  /** Gossip carries only small values. */
+  /** The maximum size of a proof, because gossip carries only small values. */
   private static final int MAX_PROOF_BYTES = 1024;
 
   public Offence {
     proof = Bytes.wrap(proof.slice(0, Math.min(proof.length(), MAX_PROOF_BYTES)).toArray());
   }
 
-  /** The order is part of the binary form. */
+  /** The kinds of offences. The order of the constants is part of the binary form. */
   public enum Kind {
     /**
      * A replica has signed two votes that contradict each other. Anybody with the trust list can
@@ -37,8 +37,7 @@ public record Offence(Kind kind, PeerId accused, String detail, Bytes proof) {
   /**
    * An offence with its witness.
    *
-   * @param isVerified whether this peer has seen the offence or checked its proof; otherwise it has
-   *     only the witness's word
+   * @param isVerified whether this peer has seen the offence or checked its proof; if false, this peer knows of the offence only from the witness's report
    */
   public record Sighting(Offence offence, PeerId witness, Instant time, boolean isVerified) {}
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The open requests to one replica that change members or the leader. Their number is bounded,
+ * One replica's unanswered requests to change the group's members or its leader. Their number is bounded,
  * because the core takes one change at a time and refuses others. Used by the {@link RaftReplica}
  * alone.
  */

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 
 /**
  * Handles the short heartbeats of all groups of this peer together, because an idle peer does
- * little else. They bypass the replicas' mailboxes. All heartbeats to another peer travel in one
+ * little else. (A short heartbeat is the minimal form that a leader sends to an up-to-date follower.) These heartbeats bypass the replicas' mailboxes. All heartbeats to another peer travel in one
  * frame. Answers wait for this peer's own next heartbeats, and share the frame with them. Used only
  * on the event loop.
  */
@@ -78,8 +78,7 @@ final class CoalescedHeartbeats {
   }
 
   /**
-   * Sends the waiting messages at the end of this turn, when all groups whose heartbeats are due
-   * have added theirs.
+   * Sends the waiting messages at the end of this turn, after all groups have added their due heartbeats.
    */
   private void sendSoon() {
     if (!isDue) {

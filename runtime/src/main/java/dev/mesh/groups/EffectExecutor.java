@@ -77,7 +77,7 @@ final class EffectExecutor {
             failure -> replica.tell(new RaftReplica.StorageFailed(failure)));
   }
 
-  /** Carries out these effects in order, then sends the answers that clients now get. */
+  /** Carries out these effects in order, then sends the resulting answers to clients. */
   void execute(List<Effect> effects) {
     effects.forEach(this::execute);
     clients.answerQueriesUpTo(raft.appliedIndex());

@@ -19,7 +19,7 @@ final class GroupRouters {
   private final ReplicaManager.Environment environment;
   private final Map<GroupId, ActorRef<GroupRouter.Command>> routers = new ConcurrentHashMap<>();
 
-  /** The leader that this peer's replica of a group knew last. */
+  /** For each group, the latest leader known to this peer's replica. */
   private final Map<GroupId, PeerId> leaders = new ConcurrentHashMap<>();
 
   GroupRouters(ActorContext<?> context, ReplicaManager.Environment environment) {

@@ -12,9 +12,9 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>Nothing happens while the log is below {@code log-bytes-in-heap}.
- *   <li>Above that, the log keeps entries that the state machine has not stored, and those that a
+ *   <li>Above this size, the log keeps entries that the state machine has not stored, and those that a
  *       follower still needs.
- *   <li>Above twice that, slow followers are ignored: they get a snapshot.
+ *   <li>Above twice this size, slow followers are ignored: they get a snapshot.
  * </ul>
  */
 final class LogCompactor {
@@ -28,7 +28,7 @@ final class LogCompactor {
     this.settings = settings;
   }
 
-  /** Returns whether the log is so large that it waits for a compaction. */
+  /** Returns whether the log is so large that it needs a compaction. */
   boolean isNeeded() {
     return raft.logBytes() > settings.logBytesInHeap();
   }

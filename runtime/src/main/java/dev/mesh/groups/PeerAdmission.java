@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * peers refuse its streams. Thread-safe.
  *
  * <p>Whenever another peer opens a stream, this peer checks the sender against the latest known
- * directory. At first that is the directory on its disk, so the rule holds before any group has a
+ * directory. After a start, this peer uses the directory on its disk, so the rule holds before any group has a
  * leader.
  */
 public final class PeerAdmission {
@@ -33,7 +33,7 @@ public final class PeerAdmission {
   private volatile boolean silenced;
 
   /**
-   * @param stamp the stamp of this peer's data folder
+   * @param stamp the stamp of this peer's data folder: a growing number that reveals an old copy of the folder
    * @param directory the latest directory that this peer knows
    */
   public PeerAdmission(PeerId self, FoundedMesh mesh, long stamp, Directory directory) {

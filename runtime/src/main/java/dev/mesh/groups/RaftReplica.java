@@ -63,7 +63,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   /** Hands over leadership, because this peer is about to stop. */
   record Retire() implements Event {}
 
-  /** Brings the core an input through the mailbox. */
+  /** Carries an input for the Raft core through the mailbox. */
   record CoreInput(Input input) implements Event {}
 
   private record TimerFired(Timer timer) implements Event {}
@@ -241,7 +241,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   // Timers and heartbeats.
 
   /**
-   * Handles the heartbeat timer at once. The others go through the mailbox, so that the core first
+   * Handles the heartbeat timer at once. The other timers go through the mailbox, so that the core first
    * gets the leader's messages that have already arrived.
    */
   private void onTimer(Timer timer) {
@@ -265,7 +265,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     return timers.isSet(fired.timer()) ? this : step(new Input.TimerFired(fired.timer()));
   }
 
-  /** Flushes at once, except for a follower's usual answer: its effects can wait. */
+  /** Handles a short heartbeat or the answer to one, and flushes at once. A follower's answer needs no flush unless it has a newer term. */
   private void onShortHeartbeat(RaftEnvelope heartbeat) {
     Input received = heartbeat.toInput();
     if (!stepIdle(received)) {
@@ -347,7 +347,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     return raft.leader().filter(leader -> !leader.equals(parts.self()));
   }
 
-  // The end.
+  // Failure and shutdown.
 
   private Behavior<GroupMessage> onCoreFailed(CoreFailed failed) {
     throw failed.cause();

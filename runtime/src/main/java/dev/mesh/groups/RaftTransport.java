@@ -12,8 +12,7 @@ interface RaftTransport {
   void send(PeerId to, Message message);
 
   /**
-   * Sets the receiver of short heartbeats, which do not go through the replica's mailbox: an idle
-   * peer would spend most of its time on that. Empty when the replica ends.
+   * Sets the receiver of short heartbeats; pass empty when the replica ends. These heartbeats bypass the replica's mailbox, which would otherwise cause most of an idle peer's work.
    */
   void onShortHeartbeat(Optional<Consumer<RaftEnvelope>> receiver);
 }

@@ -86,7 +86,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   /**
    * The dependencies of the manager.
    *
-   * @param directory the latest that this peer knows; {@link InitialDirectory} before there is one
+   * @param directory the latest directory that this peer knows; {@link InitialDirectory} if there is none yet
    * @param machines opens the groups' state machines
    */
   public record Environment(
@@ -115,7 +115,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
       ServiceMessages services,
       ActorProxy<LinkResolver.Command> links) {}
 
-  /** The peer around the manager. Called from several threads; no method may block. */
+  /** Callbacks to the peer that runs the manager. Called from several threads; no method may block. */
   public interface Host {
     /** Returns why this peer accepts no writes at the moment; empty if it does accept them. */
     Optional<String> writeRefusal();
@@ -313,7 +313,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
     LOG.info("This peer's replica of {} is erased: other peers hold the group now", group);
   }
 
-  // Failures and the end.
+  // Failures and shutdown.
 
   private Behavior<Command> onChildFailed(ChildFailed failure) {
     Optional<GroupId> group =

@@ -64,7 +64,7 @@ final class ReplicaStreams implements AutoCloseable {
     store.writeOn(Optional.of(links.afterSending()));
   }
 
-  /** Returns the dispatcher of replicas: the one thread of their streams. */
+  /** Returns the dispatcher of replicas: the single thread that also serves their streams. */
   static DispatcherSelector loop() {
     return DispatcherSelector.fromConfig(EventLoop.DISPATCHER);
   }

@@ -38,7 +38,7 @@ import org.apache.pekko.util.ByteString;
 final class EventRoutes extends AllDirectives {
   private final MeshEvents events;
 
-  /** Each open stream waits on one of these, so an idle stream does no work. */
+  /** Each open stream waits on one of these queues, so an idle stream does no work. */
   private final Set<BoundedSourceQueue<Done>> wakeUps = ConcurrentHashMap.newKeySet();
 
   EventRoutes(MeshEvents events, Executor executor) {
@@ -51,7 +51,7 @@ final class EventRoutes extends AllDirectives {
         });
   }
 
-  /** Returns a source with one element at once, and at least one more after each event. */
+  /** Returns a source of wake-up signals. The source emits once immediately, and at least once after each event. */
   private Source<Done, NotUsed> news() {
     return Source.<Done>queue(1)
         .watchTermination(

@@ -39,7 +39,7 @@ public final class HttpServer {
   /** How long running requests may continue after {@link #stop}. */
   private static final Duration REQUEST_GRACE = Duration.ofMillis(400);
 
-  /** How long the last responses may take to reach their clients after that, on a busy machine. */
+  /** How long the last responses may take to reach their clients after {@link #REQUEST_GRACE}, on a busy machine. */
   private static final Duration RESPONSE_GRACE = Duration.ofMillis(1_600);
 
   /**
@@ -50,7 +50,7 @@ public final class HttpServer {
 
   private static final long CHECK_MILLIS = 20;
 
-  /** Further clients wait. Watches may take half of these, see {@code mesh.memory.max-watches}. */
+  /** The maximum number of open connections; further clients wait. Watches may use half of the connections, see {@code mesh.memory.max-watches}. */
   private static final int MAX_CONNECTIONS = 4096;
 
   private final ActorSystem system;
@@ -66,7 +66,7 @@ public final class HttpServer {
 
   /**
    * Starts a server for {@code mesh}. If the address cannot be bound, the stage fails with an
-   * {@link IOException} that names it, and nothing is left running.
+   * {@link IOException} that names the address, and nothing is left running.
    */
   public static CompletionStage<HttpServer> start(MeshApi mesh, HttpSettings settings) {
     ActorSystem system = ActorSystem.create("mesh-http", config(settings));
@@ -134,8 +134,7 @@ public final class HttpServer {
 
   /**
    * Waits until the stream of each connection has ended. Pekko HTTP reports its termination while
-   * the last responses are still on their way to the sockets, and the end of the actor system would
-   * drop them.
+   * the last responses are still on their way to the sockets, and terminating the actor system then would drop those responses.
    */
   private CompletionStage<Void> awaitClosedConnections(long deadlineNanos) {
     Executor later =
@@ -145,7 +144,7 @@ public final class HttpServer {
             (streams, failure) -> failure == null && streams.isEmpty(), system.dispatcher())
         .toCompletableFuture()
         .completeOnTimeout(
-            false, 5 * CHECK_MILLIS, TimeUnit.MILLISECONDS) // a stream has just ended
+            false, 5 * CHECK_MILLIS, TimeUnit.MILLISECONDS) // an ended stream never replies
         .thenComposeAsync(
             areClosed ->
                 areClosed || System.nanoTime() - deadlineNanos > 0

@@ -11,9 +11,9 @@ import java.util.Optional;
  *
  * @param host the interface to bind
  * @param port 0 to 65,535; 0 takes a free port
- * @param keys the keys for TLS; with them, each client must prove who it is
+ * @param keys the keys for TLS; if present, each client must authenticate
  * @param maxBody the maximum size of a JSON body, and of one line of NDJSON, in bytes
- * @param maxWait the longest {@code ?wait=}; longer ones are reduced to it
+ * @param maxWait the longest {@code ?wait=}; longer waits are shortened to this value
  * @param batchTasks the maximum number of lines of NDJSON that are submitted together
  * @param batchBytes the maximum number of bytes of NDJSON that are submitted together; a longer
  *     line is submitted alone

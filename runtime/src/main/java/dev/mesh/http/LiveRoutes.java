@@ -23,9 +23,9 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The route {@code /v1/live?NAME=PATH&...}, which feeds the page. It reads each path about once a
+ * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live page ({@link PageRoutes}). The route reads each path about once a
  * second with the caller's rights, and sends the answer as the server-sent event {@code NAME}
- * whenever it has changed.
+ * whenever the answer has changed.
  */
 final class LiveRoutes extends AllDirectives {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");
@@ -38,8 +38,7 @@ final class LiveRoutes extends AllDirectives {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * A slow read, such as a search through many tasks, is repeated only after this multiple of its
-   * time.
+   * The delay before a read is repeated, as a multiple of the read's duration. It limits the cost of slow reads, such as a search through many tasks.
    */
   private static final int REST_FACTOR = 5;
 

@@ -147,7 +147,7 @@ final class LockRoutes extends AllDirectives {
     }
   }
 
-  /** Answers a request after its body has arrived, also if the call does not use the body. */
+  /** Answers a request after its body has arrived, even if the call does not use the body. */
   private Route answer(
       int status, BiFunction<Locks, ByteString, CompletionStage<? extends JsonNode>> call) {
     return extractRequest(

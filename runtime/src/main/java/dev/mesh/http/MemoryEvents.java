@@ -12,7 +12,7 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * Writes the changes that a watch reports as server-sent events. The kind of the change is the
- * event's name, the revision its id.
+ * event's name, and the revision is the event's id.
  */
 final class MemoryEvents {
   private MemoryEvents() {}

@@ -84,7 +84,7 @@ final class MemoryRoutes extends AllDirectives {
             }));
   }
 
-  /** Adds the current version to a mismatch, so that the client need not read before it retries. */
+  /** Answers a version mismatch with the current version as the {@code ETag}, so that the client can retry without reading the key first. */
   private static HttpResponse mismatchWithVersion(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
     if (cause instanceof MismatchException mismatch && mismatch.current() != Memory.ABSENT) {

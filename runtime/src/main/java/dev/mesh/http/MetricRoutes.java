@@ -37,8 +37,7 @@ final class MetricRoutes extends AllDirectives {
       ContentTypes.parse("text/plain; version=0.0.4; charset=UTF-8");
 
   /**
-   * The label of a request. Clients choose the rest of a path freely, so the rest must not become a
-   * label.
+   * Matches the path prefix that becomes a request's Prometheus label. Clients choose the rest of the path freely, so the full path would create an unbounded number of labels.
    */
   private static final Pattern ROUTE =
       Pattern.compile(

@@ -26,7 +26,7 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * The routes below {@code /v1/peers}: the list of peers, and {@code /{id}/drain}, {@code /leave}
- * and {@code /forget}, by which an operator changes a peer's place in the mesh.
+ * and {@code /forget}, by which an operator changes a peer's membership state.
  */
 final class PeerRoutes extends AllDirectives {
 

@@ -19,8 +19,7 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and mark its
- * beginning and end as a job.
+ * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and record the beginning and end of the job that these tasks form.
  */
 final class TaskGroupRoutes extends AllDirectives {
   private final MeshApi mesh;
@@ -53,8 +52,7 @@ final class TaskGroupRoutes extends AllDirectives {
   }
 
   /**
-   * Ends a job. Its counts are absent if the mesh keeps no task of it, as after a job without
-   * inputs.
+   * Ends a job. The task counts are absent if the mesh stores none of the job's tasks, for example because the job had no inputs.
    */
   private CompletionStage<ObjectNode> end(Tasks tasks, String name) {
     return tasks

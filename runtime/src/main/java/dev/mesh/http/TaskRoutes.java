@@ -95,8 +95,7 @@ final class TaskRoutes extends AllDirectives {
   }
 
   /**
-   * Answers a body that fits into one batch after reading all of it. Answers a longer body while it
-   * still arrives; Pekko closes such a connection afterwards.
+   * Submits the tasks of an NDJSON body. A body that fits into one batch is read completely before the response begins. For a longer body, the response begins while the body is still arriving; Pekko closes such a connection afterwards.
    */
   private CompletionStage<HttpResponse> submitLines(HttpRequest request) {
     RequestEntity entity = request.entity();
@@ -176,7 +175,7 @@ final class TaskRoutes extends AllDirectives {
 
   /**
    * Answers with the tasks that {@code ids} names, in that order, once all have ended or the wait
-   * is over. An unknown task has an error in its place.
+   * is over. For an unknown id, the answer contains an error instead of a task.
    */
   private Route readSeveral(Map<String, String> query) {
     return answer(

@@ -1,6 +1,6 @@
 /**
  * A peer's HTTP server: the routes below {@code /v1}. It translates between JSON and the mesh and
- * holds no rule of its own. Begin with {@link dev.mesh.http.MeshRoutes}, the map of the routes. The
+ * contains no business logic. Begin with {@link dev.mesh.http.MeshRoutes}, the map of the routes. The
  * server reaches the peer only through {@link dev.mesh.http.api.MeshApi} and the public interfaces
  * for tasks, shared memory and events.
  */

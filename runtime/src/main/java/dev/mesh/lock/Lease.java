@@ -3,7 +3,7 @@ package dev.mesh.lock;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A held lock. It can be lost, when this peer reaches no majority for the time-out of its session
+ * A held lock. The lock is lost when this peer reaches no majority for the time-out of its session
  * ({@code mesh.locks.session-timeout}), or when the process freezes for that long. Thread-safe.
  */
 public interface Lease extends AutoCloseable {

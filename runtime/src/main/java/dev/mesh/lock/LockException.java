@@ -10,7 +10,7 @@ public final class LockException extends RuntimeException {
     INVALID,
     /** Others hold the lock. */
     HELD,
-    /** The session has ended, and what it held was released. */
+    /** The session has ended, and its locks were released. */
     NO_SESSION,
     /** Too many sessions or requests are open; try again later. */
     TOO_MUCH,

@@ -10,8 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Sessions and locks for programs outside the mesh. A program opens a session, and renews it more
- * often than its time-out. When the session ends, its locks are released. Every stage fails with
+ * Sessions and locks for programs outside the mesh. A program opens a session, and renews it at intervals shorter than the session's time-out. When the session ends, its locks are released. Every stage fails with
  * {@link LockException}. Thread-safe.
  */
 public interface Locks {
@@ -34,10 +33,10 @@ public interface Locks {
 
   CompletionStage<Void> renew(String session);
 
-  /** Ends a session, and releases all that it holds. */
+  /** Ends a session, and releases all its locks. */
   CompletionStage<Void> close(String session);
 
-  /** Returns those of the sessions that have ended or never existed, by a linearizable read. */
+  /** Returns which of the given sessions have ended or never existed. The read is linearizable. */
   CompletionStage<Set<String>> endedAmong(Collection<String> sessions);
 
   /**

@@ -12,12 +12,11 @@ public interface MeshLock {
   String name();
 
   /**
-   * Waits for the lock, for at most {@code wait}; zero does not wait. The stage fails with {@link
-   * LockException}, and with {@code HELD} if others hold the lock for longer. Cancelling the future
+   * Waits for the lock, for at most {@code wait}; zero does not wait. The stage fails with {@link LockException}; its code is {@code HELD} if others still hold the lock after the wait. Cancelling the future
    * withdraws the request.
    */
   CompletionStage<Lease> acquire(Duration wait);
 
-  /** Waits like {@link #acquire}, but completes empty if others hold the lock for longer. */
+  /** Waits like {@link #acquire}, but completes with an empty result if others still hold the lock after the wait. */
   CompletionStage<Optional<Lease>> tryAcquire(Duration wait);
 }

@@ -10,7 +10,7 @@ public final class MirroredHeaders {
 
   private MirroredHeaders() {}
 
-  /** Returns the headers that a request must have; none for the revisions before. */
+  /** Returns the headers that a request must have; none for revisions before 2026-07-28. */
   public static Map<String, String> of(JsonNode request) {
     JsonNode params = request.path("params");
     JsonNode version = params.path("_meta").path("io.modelcontextprotocol/protocolVersion");

@@ -15,7 +15,7 @@ import io.modelcontextprotocol.modern.server.feature.ToolsPage;
 import java.util.List;
 import reactor.core.publisher.Mono;
 
-/** The SDK's server for revision 2026-07-28, in which each request stands alone. */
+/** The SDK's server for revision 2026-07-28, in which each request is self-contained. */
 final class ModernServer implements McpAsyncToolRepository {
   /** How long clients may keep the list of tools. The list changes only with a new version. */
   private static final long LIST_TTL_MILLIS = 300_000;
@@ -42,7 +42,7 @@ final class ModernServer implements McpAsyncToolRepository {
             .build();
   }
 
-  /** Answers a request. No feature of this server streams, so there is one response. */
+  /** Answers a request. This server never streams results, so each request has exactly one response. */
   Mono<JsonRpc.JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
     return server
         .handle(Sdk.contextOf(agent), request)

@@ -35,7 +35,7 @@ final class Sdk {
     return (Agent) context.get(AGENT);
   }
 
-  /** Converts a value of the SDK. Null becomes an empty object. */
+  /** Converts a value from the SDK to a JSON tree. Null becomes an empty object. */
   static JsonNode tree(Object value) {
     return value == null ? JsonResponses.object() : JSON.convertValue(value, JsonNode.class);
   }

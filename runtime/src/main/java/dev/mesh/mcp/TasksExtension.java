@@ -34,7 +34,7 @@ final class TasksExtension implements McpFeature {
   private static final String GET = "tasks/get";
   private static final String CANCEL = "tasks/cancel";
 
-  /** Answers a task's questions. The mesh's tasks ask none, so this method changes nothing. */
+  /** The MCP method with which a client answers a task's request for input. The mesh's tasks never request input, so this method changes nothing. */
   private static final String UPDATE = "tasks/update";
 
   private static final int POLL_MILLIS = 1_000;
@@ -133,7 +133,7 @@ final class TasksExtension implements McpFeature {
   }
 
   /**
-   * Describes a task in the extension's terms. There, "failed" is only for errors of the protocol.
+   * Describes a task in the extension's terms. The extension reserves the status "failed" for protocol errors, so a failed task is reported as "completed".
    */
   private static ObjectNode describe(ObjectNode task) {
     JsonNode history = task.path("history");

@@ -1,6 +1,6 @@
 /**
  * The Model Context Protocol (MCP) at {@code /mcp}: the official SDK on Pekko HTTP. Begin with
- * {@link dev.mesh.mcp.McpRoute}. The server keeps no state of the protocol, so a client can go to
+ * {@link dev.mesh.mcp.McpRoute}. The server keeps no protocol state, so a client can switch to
  * another peer at any time. The tools are in {@code mcp.tools}.
  */
 package dev.mesh.mcp;

@@ -21,7 +21,7 @@ public record Change(Kind kind, String key, Optional<Long> revision, Optional<Ke
     EXPIRE,
     /**
      * The watch has missed changes and starts again: all existing entries follow, then {@link
-     * #READY}. Other keys do not exist any more.
+     * #READY}. Keys that are not listed no longer exist.
      */
     RESTART,
     /** The watch has listed all existing entries; later changes follow. */

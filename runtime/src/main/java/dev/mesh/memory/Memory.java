@@ -12,7 +12,7 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * One namespace of the memory that all peers share. Writes are linearizable, and so are reads,
- * unless they are asked to be {@link Consistency#STALE}. A write is acknowledged when it is on disk
+ * unless the caller asks for {@link Consistency#STALE}. A write is acknowledged when it is on disk
  * at a majority.
  *
  * <p>Every write gives its key a greater version, even if the key was deleted before; {@link
@@ -88,7 +88,7 @@ public interface Memory {
    */
   CompletionStage<Boolean> delete(String key, long expected);
 
-  /** Returns entries whose keys have a prefix, ordered by the bytes of their UTF-8. */
+  /** Returns entries whose keys have a prefix, ordered by the UTF-8 bytes of the keys. */
   CompletionStage<Listing> list(Listing.Query query);
 
   /** Returns all entries with a prefix, page by page. Use it only where their number is small. */

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionException;
 public class MemoryException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The kind of failure, as a caller can handle it. */
+  /** The kind of failure, which tells a caller how to react. */
   public enum Code {
     /** The input is wrong; the same call will fail again. */
     INVALID(400),

@@ -18,7 +18,7 @@ public record Transaction(List<Comparison> comparisons, List<Put> puts, List<Str
   /** The version that a key must have; {@link Memory#ABSENT} if the key must not exist. */
   public record Comparison(String key, long version) {}
 
-  /** A new value. Of its options, only the lifetime counts. */
+  /** A new value. Only the time to live and the session in its options are used. */
   public record Put(String key, Bytes value, WriteOptions options) {}
 
   /**

@@ -52,7 +52,7 @@ public record WriteOptions(
   }
 
   /**
-   * Returns the same options for a value that is removed about a second after a session has ended.
+   * Returns a copy that binds the value to a session. The value is removed about a second after the session has ended.
    */
   public WriteOptions boundTo(String sessionId) {
     return new WriteOptions(expected, ttl, Optional.of(sessionId));

@@ -15,7 +15,7 @@ import java.util.Optional;
 /**
  * The past metrics of a peer, in its store: one sample per minute, kept for 24 hours, and one per
  * hour, kept for 30 days. A new sample overwrites the oldest. A crash loses at most the last
- * minute. Not thread-safe. Methods may wait for the disk.
+ * minute. Not thread-safe. Methods may block on disk I/O.
  */
 public final class History {
   public static final Duration LONGEST = Duration.ofDays(30);

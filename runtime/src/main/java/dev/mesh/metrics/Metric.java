@@ -125,7 +125,7 @@ public enum Metric {
     this.help = help;
   }
 
-  /** Returns the area and the name in JSON, with a dot between them. */
+  /** Returns the metric's path in JSON, in the form {@code area.name}. */
   public String path() {
     return path;
   }
@@ -141,7 +141,7 @@ public enum Metric {
     return path.endsWith("Percent") ? value / 100 : value;
   }
 
-  /** Returns whether a word is part of the constant's name or of the path. Only letters count. */
+  /** Returns whether a word is part of the constant's name or of the path. Ignores case and all characters other than letters. */
   public boolean isNamed(String word) {
     return letters(name() + path).contains(letters(word));
   }

@@ -21,8 +21,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Gives Prometheus the {@link Metric}s, the times of HTTP requests and the JVM's metrics, by
- * Micrometer. Thread-safe.
+ * Exports the {@link Metric}s, the durations of HTTP requests and the JVM's metrics to Prometheus, using Micrometer. Thread-safe.
  */
 public final class Prometheus implements AutoCloseable {
   private static final Duration[] BUCKETS =
@@ -48,8 +47,7 @@ public final class Prometheus implements AutoCloseable {
   }
 
   /**
-   * Records how long an HTTP request took. Each new {@code route} makes time series, so there must
-   * be few.
+   * Records how long an HTTP request took. Each new {@code route} creates new time series, so keep the number of distinct routes small.
    */
   public void recordRequest(String route, String method, int status, long nanos) {
     Timer.builder("mesh.http.requests")
@@ -60,7 +58,7 @@ public final class Prometheus implements AutoCloseable {
         .record(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Returns Prometheus's text format. A metric that {@code latest} lacks is absent. */
+  /** Returns the metrics in Prometheus's text format. Omits any {@link Metric} that is not in {@code latest}. */
   public synchronized String scrape(Map<Metric, Double> latest) {
     values = latest;
     for (Metric metric : Metric.values()) {

@@ -14,11 +14,11 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A peer's measurements over a time, with the peak load and the number of peers that this load
+ * A peer's measurements over a period, with the peak load and the number of peers that this load
  * needs.
  */
 public final class Report {
-  /** The share of the slots that stays free at the peak. */
+  /** The share of the task slots that should stay free at peak load. */
   private static final double HEADROOM = 0.25;
 
   private static final int PERCENT = 100;

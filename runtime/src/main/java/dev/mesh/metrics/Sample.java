@@ -10,8 +10,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The readings of a period, summed up. The reading of a counter is its growth since the reading
- * before.
+ * A summary of the readings of a period. The reading of a counter is its growth since the previous reading.
  *
  * @param firstMillis the time of the first reading, on the wall clock
  * @param lastMillis the time of the last reading
@@ -56,7 +55,7 @@ record Sample(long firstMillis, long lastMillis, Map<Metric, Readings> metrics) 
     return out.done().toArray();
   }
 
-  /** Reads a sample, without the metrics that only another version of this program has. */
+  /** Reads a sample. Skips metrics that this version of the program does not know. */
   static Sample fromBytes(byte[] bytes) {
     BinaryReader in = new BinaryReader(Bytes.wrap(bytes));
     long firstMillis = in.i64();

@@ -3,7 +3,7 @@ package dev.mesh.node;
 import java.util.Optional;
 
 /**
- * One finding of the doctor.
+ * The result of one check by the {@link Doctor}.
  *
  * @param remedy present if something is wrong
  */

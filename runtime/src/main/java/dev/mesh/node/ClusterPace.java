@@ -11,11 +11,8 @@ import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Makes Pekko's cluster work fast while something changes in it, and slowly otherwise. The cluster
- * works at fixed intervals: it gossips, promotes and removes members, and looks for unreachable
- * ones. {@code mesh-node.conf} makes these intervals long, so that an idle peer rarely wakes up.
- * After each change, and as long as a member is not up or not reachable, this actor asks for the
- * same work several times a second.
+ * Speeds up the periodic work of Pekko's cluster while its membership is changing. At fixed intervals, the cluster gossips, promotes and removes members, and looks for unreachable members. {@code mesh-node.conf} makes these intervals long, so that an idle peer rarely wakes up.
+ * After each change, and as long as a member is not up or not reachable, this actor requests the periodic work several times a second.
  *
  * <p>This actor is a child of the cluster's core, which handles the requests. These requests are
  * internal to Pekko; without them, the cluster would only be slower.

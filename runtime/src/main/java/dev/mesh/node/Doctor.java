@@ -60,7 +60,7 @@ public final class Doctor {
     this.bindHost = bound.isEmpty() ? config.getString(HOST) : bound;
   }
 
-  /** Runs all checks, whether the peer runs or not. */
+  /** Runs all checks, whether or not the peer is running. */
   public List<Check> examine() {
     Exposure.check(config);
     boolean isRunning = Store.isInUse(folder);
@@ -78,8 +78,7 @@ public final class Doctor {
   }
 
   /**
-   * Logs the state of the machine in one line, and a warning for each problem. The start itself
-   * tries the ports.
+   * Logs the state of the machine in one line, and a warning for each problem. Does not check the ports, because starting the peer reveals any port that is in use.
    */
   public void logMachine() {
     List<Check> checks = examineMachine();
@@ -92,7 +91,7 @@ public final class Doctor {
     warn(checks);
   }
 
-  /** Asks the seeds from a starting peer, without waiting. A silent seed is normal then. */
+  /** Checks the seeds in the background while the peer starts, and logs any problems. Ignores seeds that do not answer, which is normal during start-up. */
   public void logSeeds(ActorSystem<?> system) {
     otherSeeds().forEach(seed -> new SeedChecks(system, seed).run().thenAccept(Doctor::warn));
   }
@@ -209,9 +208,7 @@ public final class Doctor {
   }
 
   /**
-   * Asks from a new peer's own port, so that an answer proves that connections work in both
-   * directions. Leaves the port alone if the peer has run before, because it may start at any
-   * moment.
+   * Checks the seeds. For a new peer, the check listens on the peer's configured port, so an answer proves that connections work in both directions. If the peer has run before, the check does not use that port, because the peer may restart at any moment.
    */
   private List<Check> examineSeeds() {
     if (otherSeeds().isEmpty()) {

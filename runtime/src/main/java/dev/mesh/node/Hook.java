@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An operator's command from {@code mesh.hooks}. A command that fails is logged, and stops nothing.
+ * An operator's command from {@code mesh.hooks}. If the command fails, the failure is logged and the peer continues.
  *
  * @param command empty if the operator has set none
  */
@@ -37,7 +37,7 @@ record Hook(String name, List<String> command, Duration timeout) {
   }
 
   /**
-   * Runs the command with {@code input} on its standard input. Returns why it has failed; the stage
+   * Runs the command with {@code input} on its standard input. Returns the reason if the command fails; the stage
    * itself never fails.
    */
   CompletionStage<Optional<String>> run(JsonNode input) {
@@ -65,7 +65,7 @@ record Hook(String name, List<String> command, Duration timeout) {
     }
   }
 
-  /** Passes the input by a file, because a pipe would block if the command does not read it. */
+  /** Starts the command. The input is passed in a file, because writing to a pipe could block if the command does not read its input. */
   private Process start(JsonNode input) throws IOException {
     Path file = Files.createTempFile("mesh-hook-", ".json");
     try {

@@ -67,7 +67,7 @@ public final class MeshNode implements AutoCloseable {
   /** How long an actor system may take to terminate. Long, because the machine may be busy. */
   private static final Duration TERMINATION_TIMEOUT = Duration.ofMinutes(1);
 
-  /** A peer ends within 3 s of a TERM signal. The JVM needs the rest of that time for itself. */
+  /** How long a stop may take. The process must exit within 3 s of a TERM signal, and the JVM's shutdown needs the rest of that time. */
   private static final Duration STOP_TIMEOUT = Duration.ofMillis(2400);
 
   private final Config config;
@@ -165,7 +165,7 @@ public final class MeshNode implements AutoCloseable {
     return Optional.ofNullable(mesh);
   }
 
-  /** Returns the milestones and services of the current peer. */
+  /** Returns the lifecycle of the current peer; empty while the actor system is being replaced. */
   Optional<PeerLifecycle> lifecycle() {
     return mesh().map(present -> Peer.get(present.system()).lifecycle());
   }
@@ -305,7 +305,7 @@ public final class MeshNode implements AutoCloseable {
     ended.handle((done, failure) -> null).join();
   }
 
-  /** Stops the peer like a crash: it hands nothing over. Returns when it has stopped. */
+  /** Stops the peer as if it had crashed, without handing anything over. Returns when the peer has stopped. */
   public void abort() {
     isAborted = true;
     close();

@@ -90,12 +90,12 @@ final class MetricRecorder {
   }
 
   /**
-   * Stores the last readings, and writes a report on the time since the start. Returns the report,
+   * Stores the last readings, and writes a report that covers the time since the peer started. Returns the report,
    * or an empty object if the write fails or times out.
    */
   CompletionStage<ObjectNode> writeLastReport() {
     return CompletableFuture.completedFuture(mesh)
-        .thenApply(MeshApi::metrics) // at once, while the actor system runs
+        .thenApply(MeshApi::metrics) // read now, while the actor system is still running
         .thenApplyAsync(this::writeReport, thread)
         .orTimeout(LAST_REPORT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .exceptionally(
@@ -119,7 +119,7 @@ final class MetricRecorder {
     return report;
   }
 
-  /** Ends the readings. Reports that were asked for are still made. */
+  /** Stops the periodic readings. Reports that were already requested are still completed. */
   void stop() {
     thread.shutdown();
   }

@@ -38,8 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Connects the HTTP server to the peer. The answers come from the current actor system; without
- * one, the peer is starting.
+ * Connects the HTTP server to the peer. The answers come from the current actor system; while there is no actor system, the peer is reported as starting.
  */
 final class NodeApi implements MeshApi {
   private static final double MEMORY_WARNING = 0.8;
@@ -109,7 +108,7 @@ final class NodeApi implements MeshApi {
 
   /**
    * Returns up, suspect, failed, stopped or left. An unregistered peer has left, unless it is still
-   * joining. This peer itself has no heartbeat health and is always up.
+   * joining. The local peer does not monitor itself, and is always reported as up.
    */
   private static String status(PeerFacts facts, PeerState state) {
     PeerId peer = facts.peer();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Answers the HTTP server's requests about backups and stacks. */
+/** Answers the HTTP server's requests about backups and stack traces. */
 record NodeOperations(OperatorServices services) implements OperationsApi {
   @Override
   public CompletionStage<Manifest> beginBackup() {

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** Changes the registry of peers, which group 0 replicates, for the HTTP server. */
+/** Answers the HTTP server's requests to change the registry of peers. Group 0 replicates the registry. */
 final class NodeRegistry implements RegistryApi {
   private final Mesh mesh;
 

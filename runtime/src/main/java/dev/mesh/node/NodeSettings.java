@@ -26,7 +26,7 @@ record NodeSettings(
         Hook.of(root, "after-job"));
   }
 
-  /** Returns the longest time that the hook and the leave add to a stop. */
+  /** Returns the maximum extra time that a stop needs to run the {@code beforeStop} hook and to leave the mesh. */
   Duration stopDelay() {
     return (leaveOnStop ? leaveTimeout : Duration.ZERO)
         .plus(

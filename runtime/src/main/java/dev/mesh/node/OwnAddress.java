@@ -35,7 +35,7 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
 
     boolean isThisMachine(InetAddress address);
 
-    /** Returns the address of this machine from which it reaches {@code address}. */
+    /** Returns the local address that this machine uses to reach {@code address}. */
     Optional<InetAddress> sourceTo(InetAddress address);
   }
 

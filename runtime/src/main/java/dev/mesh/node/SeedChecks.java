@@ -23,7 +23,7 @@ record SeedChecks(ActorSystem<?> system, String seed) {
   private static final long MAX_SKEW_MILLIS = 1000;
 
   /**
-   * Asks more than once: the first question also opens the connections, and may be lost or slow.
+   * Runs the checks. Probes the seed more than once, because the first probe also opens the connections, and may be lost or slow.
    */
   CompletionStage<List<Check>> run() {
     return ask()
@@ -60,7 +60,7 @@ record SeedChecks(ActorSystem<?> system, String seed) {
     return Behaviors.stopped();
   }
 
-  /** Counts only the difference that the round trip cannot explain. */
+  /** Checks the clock skew. Ignores the part of the difference that the round-trip time can explain. */
   static Check clock(String seed, long sentMillis, long theirMillis, long receivedMillis) {
     long skewMillis = Math.max(sentMillis - theirMillis, theirMillis - receivedMillis);
     String found =

@@ -23,7 +23,7 @@ import scala.concurrent.duration.FiniteDuration;
  * A scheduler for Pekko that sleeps until the next timer is due. Pekko's own scheduler wakes up 100
  * times a second, even in an idle peer.
  *
- * <p>Single timers fire within a millisecond of their time. Repeated timers fire at multiples of
+ * <p>One-shot timers fire within a millisecond of their due time. Repeated timers fire at multiples of
  * their interval, so that several timers share one wake-up. The second run may therefore come less
  * than an interval after the first. Set by {@code pekko.scheduler.implementation}. Thread-safe.
  */

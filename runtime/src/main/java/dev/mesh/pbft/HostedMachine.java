@@ -63,7 +63,7 @@ final class HostedMachine implements ClientTable.Machine {
                       + answer.length()
                       + " bytes; keep answers below 128 KiB"));
     } catch (RuntimeException | StackOverflowError | AssertionError e) {
-      // The exception's message may differ between JVMs, and the answer must not.
+      // All replicas must answer alike, so omit the message, which may differ between JVMs.
       return marked(FAILURE, Bytes.utf8("the machine has thrown " + e.getClass().getName()));
     }
   }

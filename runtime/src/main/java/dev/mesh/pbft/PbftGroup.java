@@ -81,7 +81,7 @@ public final class PbftGroup {
   }
 
   /**
-   * Has a command executed at most once. The stage completes with the answer of f + 1 replicas, or
+   * Sends a command to the group, which executes it at most once. The stage completes with the answer on which f + 1 replicas agree, or
    * fails with {@link ReplicatedLogException} within {@code mesh.replication.call-timeout}.
    */
   public CompletionStage<Bytes> propose(Bytes command) {

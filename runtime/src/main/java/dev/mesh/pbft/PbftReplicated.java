@@ -28,7 +28,7 @@ record PbftReplicated(PbftGroup pbft, HostedMachine machine, EventLoopGroup loop
   }
 
   /**
-   * Reads from this peer's replica. Without one, reads from the group: a single other replica might
+   * Reads from this peer's replica. If this peer has no replica, asks the whole group, because a single other replica might
    * lie.
    */
   @Override

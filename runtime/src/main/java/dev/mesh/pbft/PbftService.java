@@ -33,7 +33,7 @@ public final class PbftService {
   private static final String REPLICAS = "pbft-replicas";
   private static final String PARTICIPANTS = "pbft-participants";
 
-  /** Each start has 2^20 request numbers for each millisecond until the next start. */
+  /** The first request number is the start time in milliseconds, shifted left by this many bits. So a restart reuses no number, as long as the peer makes fewer than 2^20 requests per millisecond. */
   private static final int NUMBER_BITS = 20;
 
   final ActorSystem<?> system;
@@ -77,7 +77,7 @@ public final class PbftService {
     system.classicSystem().registerOnTermination(transport::close);
   }
 
-  /** Refuses a list with which the stored votes and requests would no longer count. */
+  /** Refuses a changed trust list if the change would invalidate the stored votes and requests. */
   private void checkAgainstFormerList() {
     PeerIdentity stored = new PeerIdentity(store);
     Bytes replicas = replicaSet("").groupId();
@@ -109,7 +109,7 @@ public final class PbftService {
   }
 
   /**
-   * Joins a group: as a replica if the list names this participant as one, and as a client in any
+   * Joins a group: as a replica if the trust list names this participant as a replica, and as a client in any
    * case.
    *
    * @throws IllegalArgumentException if the name is invalid or taken

@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The section {@code mesh.pbft}, and the other settings that pBFT uses.
  *
- * @param name this participant's name in the list
+ * @param name this participant's name in the trust list
  * @param localHost the interface to use instead of the host in the list
  */
 public record PbftSettings(

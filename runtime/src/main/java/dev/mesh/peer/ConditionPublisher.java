@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides and publishes this peer's condition: starting until it serves tasks, and then normal or
- * read-only by the verdict of the partition judge. Used by the guardian's thread.
+ * read-only depending on the verdict of the partition judge. Used by the guardian's thread.
  */
 final class ConditionPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(ConditionPublisher.class);

@@ -3,7 +3,7 @@ package dev.mesh.peer;
 import dev.mesh.events.MeshEvents;
 import org.apache.pekko.actor.setup.Setup;
 
-/** Gives an actor system the events of its process, which outlive a replaced actor system. */
+/** Gives an actor system the event log of its process. The log survives when the actor system is replaced. */
 public final class EventsSetup extends Setup {
   private final MeshEvents events;
 

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the latest offence of each kind for each accused peer on disk, gossips it, and lowers the
- * peer's reputation. An offence that another peer reports counts only if its proof holds.
+ * peer's reputation. An offence that another peer reports counts only if its proof is valid.
  * Thread-safe.
  */
 public final class EvidenceLog {
@@ -158,7 +158,7 @@ public final class EvidenceLog {
   }
 
   /**
-   * Tries again after a refusal, because gossip starts only when this peer is a member of its mesh.
+   * Publishes an offence by gossip. Tries again after a refusal, because gossip starts only when this peer is a member of its mesh.
    */
   private synchronized void publish(String key) {
     unpublished.remove(key);
@@ -212,7 +212,7 @@ public final class EvidenceLog {
   private static Optional<Sighting> decode(Bytes bytes, boolean isVerified) {
     try {
       BinaryReader in = new BinaryReader(bytes);
-      // A liar's text must not control the operator's terminal.
+      // Control characters are replaced, so that a hostile peer cannot manipulate a terminal.
       Offence offence =
           new Offence(
               in.constant(Offence.Kind.values()),

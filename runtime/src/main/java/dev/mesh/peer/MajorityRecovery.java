@@ -62,7 +62,7 @@ public final class MajorityRecovery {
    *
    * @param lost the peers that will never return
    * @param operations the group operations of this peer
-   * @return what the mesh may have lost with them; the stage fails with {@link
+   * @return what the mesh may have lost together with these peers; the stage fails with {@link
    *     GroupChangeException} if a majority of the peers is running, or a lost peer still answers
    * @throws GroupChangeException if one of the peers is unknown
    */

@@ -82,7 +82,7 @@ final class PeerMachines implements StateMachineFactory {
       ReplicatedMachine machine = MachineRegistry.get(system).create(name);
       return InMemoryMachine.open(store, group, machine, queries);
     }
-    // A group that keeps slices has a journal and a shared memory.
+    // Each of the other groups holds a part of the journal and of the shared memory.
     return CompositeMachine.open(
         store, group, queries, List.of(JournalMachine::new, MemoryMachine::new));
   }

@@ -59,7 +59,7 @@ final class TaskService {
   private static final long MAX_HELD_BYTES = 64L << 20;
 
   /**
-   * How often this peer adapts its standing bid to the free processor time and heap, and drops old
+   * How often this peer adapts its standing bid (its permanent offer to run tasks) to the free processor time and heap, and drops old
    * tasks.
    */
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
@@ -192,7 +192,7 @@ final class TaskService {
     node.forgetOldTasks();
   }
 
-  /** Updates what depends on the registered peers and on whether this peer is drained. */
+  /** Updates the hash ring, which depends on the registered peers, and the standing bid, which depends on whether this peer is drained. */
   void onDirectoryChanged() {
     updateOffer();
     node.updateRing();

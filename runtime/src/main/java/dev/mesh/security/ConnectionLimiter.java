@@ -16,8 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits the connections from each address to a port for peers. A peer needs only a few, while a
- * stranger's flood of handshakes would delay the mesh. Used only by the thread that accepts the
+ * Limits the connections that each remote address may open to a peer-to-peer port. A peer needs only a few connections, while a flood of handshakes from an attacker would slow the mesh down. Used only by the thread that accepts the
  * connections.
  */
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
@@ -26,12 +25,12 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    */
   static final int BURST = 64;
 
-  /** After its burst, an address may open one connection in this time. */
+  /** After its burst, an address may open one connection per interval of this length. */
   static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   static final int MAX_OPEN = 256;
 
-  /** Beyond this number of addresses, the one that was silent longest is forgotten. */
+  /** The maximum number of addresses tracked; beyond this, the least recently seen address is dropped. */
   private static final int MAX_ADDRESSES = 10_000;
 
   /** The connections of one address, as a token bucket. */
@@ -55,7 +54,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       return true;
     }
 
-    /** May be called on any thread. */
+    /** Records that a connection has closed. May be called on any thread. */
     void closed() {
       open.decrementAndGet();
     }
@@ -66,7 +65,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   private ConnectionLimiter() {}
 
   /**
-   * Prepares a server that accepts on a thread of its own, and passes the admitted connections to
+   * Prepares a server that accepts connections on a dedicated thread, and passes the admitted connections to
    * {@code workers}. The thread ends when the server closes.
    */
   public static ServerBootstrap newServer(EventLoopGroup workers) {
@@ -90,7 +89,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       connection.closeFuture().addListener(done -> allowance.closed());
       server.fireChannelRead(connection);
     } else {
-      connection.unsafe().closeForcibly(); // close() needs a channel that has a thread
+      connection.unsafe().closeForcibly(); // close() needs a channel with an event loop
     }
   }
 

@@ -54,7 +54,7 @@ public final class Exposure {
     }
   }
 
-  /** Returns whether only this machine can reach a host. An unknown host counts as reachable. */
+  /** Returns whether only this machine can reach a host. Returns false for an unknown host. */
   public static boolean isLoopback(String host) {
     try {
       return InetAddress.getByName(host).isLoopbackAddress();

@@ -65,14 +65,14 @@ public final class PeerKeys {
   }
 
   /**
-   * Creates the accepting end of a connection. The caller decides whether clients need a
+   * Creates the TLS engine for the server side of a connection. The caller decides whether clients need a
    * certificate.
    */
   public SSLEngine newServerEngine() {
     return newEngine(false);
   }
 
-  /** Creates the connecting end. It accepts every certificate of the CA, whatever host it names. */
+  /** Creates the TLS engine for the client side. The engine accepts every certificate signed by the CA, and does not verify the host name. */
   SSLEngine newClientEngine() {
     return newEngine(true);
   }
@@ -88,7 +88,7 @@ public final class PeerKeys {
   /** Warns if the file is unusable, or if the certificate expires within 14 days. */
   public synchronized List<Finding> warnings(PeerId peer, Instant now) {
     if (refusal.isPresent()) {
-      modified = Optional.empty(); // a mended permission does not change the file's time
+      modified = Optional.empty(); // read again: fixing permissions does not change the mtime
     }
     loadIfChanged();
     List<Finding> warnings = new ArrayList<>();

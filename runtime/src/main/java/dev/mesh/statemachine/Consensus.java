@@ -7,8 +7,7 @@ public enum Consensus {
 
   /**
    * Survives f of 3f + 1 replicas that crash or lie. {@code mesh.pbft.trust-list} names the
-   * replicas. Equal histories must give snapshots with equal bytes; {@code runtime/BYZANTINE.md}
-   * has all differences.
+   * replicas. Machines that have applied the same commands must write byte-identical snapshots. {@code runtime/BYZANTINE.md} lists all differences from Raft.
    */
   PBFT
 }

@@ -50,7 +50,7 @@ public interface Replicated {
    * Returns the single-threaded event loop that runs this peer's replicas and their connections. An
    * application that serves clients with Netty may register its channels here: then no command or
    * answer is handed from thread to thread. Code on this loop must be short and must not block,
-   * because it holds back all groups of this peer.
+   * because it would delay all groups of this peer.
    */
   EventLoopGroup loop();
 }

@@ -9,8 +9,7 @@ import java.io.OutputStream;
  * An application's state machine, which is held in memory and replicated by a group of peers.
  *
  * <p><b>Deterministic.</b> Every replica applies the same commands in the same order, and some of
- * them again after a restart. So the machine must not read a clock, use random numbers, or read and
- * change anything but its own state. If a command needs such a value, the caller puts the value
+ * them again after a restart. So the machine must not read a clock, use random numbers, or read or change anything but its own state. If a command needs such a value, the caller puts the value
  * into the command.
  *
  * <p><b>Threads.</b> One thread at a time calls the machine. The same thread serves all groups of
@@ -39,8 +38,7 @@ public interface ReplicatedMachine {
   Bytes query(Bytes query);
 
   /**
-   * Writes the whole state. The bytes are first kept in memory, so the state needs twice its size
-   * for a moment. No command is applied meanwhile: with election time-outs below a second, keep the
+   * Writes the whole state. The bytes are first kept in memory, so memory use briefly rises to twice the size of the state. No command is applied meanwhile: with election time-outs below a second, keep the
    * state below about 100 MB.
    */
   void writeSnapshot(OutputStream out) throws IOException;

@@ -43,7 +43,7 @@ public record Task(
   public static final int MAX_PRIORITY = 100;
 
   /**
-   * The latest time of a {@link Timing}. Its milliseconds fit into a long, unlike those of {@link
+   * The latest time that a {@link Timing} allows. Its milliseconds fit into a long, unlike those of {@link
    * Instant#MAX}.
    */
   private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
@@ -286,8 +286,7 @@ public record Task(
   }
 
   /**
-   * Lets {@code of} different peers run the task, and accepts a result that {@code matching} of
-   * them return.
+   * Lets {@code of} different peers run the task, and accepts a result once {@code matching} of these peers have returned it.
    */
   public Task agree(int of, int matching) {
     return peer(

@@ -44,8 +44,7 @@ public abstract class CommandTest {
   }
 
   /**
-   * Pretends to run a command that prints each of its own words in brackets, and the name of the
-   * file that was sent along.
+   * Pretends to run the command of a task. The output is each word of the command in brackets, followed by the name of the attached file.
    */
   private static Bytes command(Task task) {
     try {

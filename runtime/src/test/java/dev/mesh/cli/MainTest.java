@@ -79,7 +79,7 @@ class MainTest extends CommandTest {
   }
 
   @Test
-  void refusesNoArgumentsButPrintsHelp() {
+  void failsWithoutArgumentsAndPrintsHelpOnRequest() {
     assertEquals(2, execute());
     assertEquals(0, execute("--help"));
     assertTrue(printed().contains("peers"));

@@ -117,7 +117,7 @@ class ReplicaStorageTest extends ThreeReplicas {
     ALL.forEach(this::start);
     machines.values().forEach(machine -> machine.setStoring(false));
     ActorRef<GroupRouter.Command> router = router();
-    // A command has another outcome if the leader changes meanwhile.
+    // Retry, because a command fails for another reason if the leader changes meanwhile.
     ReplicatedLogException why =
         await()
             .until(

@@ -128,7 +128,7 @@ abstract class ThreeReplicas {
   }
 
   /**
-   * Returns settings with so little log in the heap that it is compacted every few commands. The
+   * Returns settings with such a small in-memory log that the log is compacted every few commands. The
    * election timeouts are so long that a busy machine does not change leaders.
    */
   static GroupSettings settings() {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes locks in a mesh of one peer: under the peer's own session, and under others. */
+/** Takes locks in a mesh of one peer: under the peer's own session, and under other sessions. */
 class LocksTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -91,7 +91,7 @@ class LocksTest {
   }
 
   @Test
-  void aClientThatStopsWaitingDoesNotKeepTheLineBusy() {
+  void aClientThatStopsWaitingDoesNotBlockTheQueue() {
     try (Lease held = get(app.mesh().lock("busy").acquire(LONG))) {
       String other = get(locks.open("another program", LONG));
       assertEquals(

@@ -105,7 +105,7 @@ class MeshNodeTest {
                                 && group.progress().lag().orElse(1) == 0
                                 && group.members().stream()
                                     .allMatch(ConsensusApi.Member::reachable)));
-    // The balancer moves leaders, too, and may be faster.
+    // Retry, because the balancer also moves leaders and may act before this test does.
     await()
         .atMost(Duration.ofSeconds(90))
         .ignoreExceptions()

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs clients of the shared memory while one fault after another affects its leaders. During a
- * fault, the healthy peers must accept writes. After its repair, all peers must accept writes, and
+ * fault, the healthy peers must accept writes. After the fault is repaired, all peers must accept writes, and
  * then the next fault follows. At the end, all keys are read through every peer, and the history of
  * all calls and answers must be linearizable. Used by one thread.
  */
@@ -47,7 +47,7 @@ final class ChaosRun {
    */
   private static final Duration MIN_DURATION = Duration.ofSeconds(2);
 
-  /** The number of writes through a peer that show that it works. */
+  /** The number of writes that a peer must accept to count as working. */
   private static final int WRITES_PER_CHECK = 8;
 
   private final String name;

@@ -18,7 +18,7 @@ import org.awaitility.Awaitility;
  * Peers are numbered from 0. Used by one thread.
  */
 final class Leaders {
-  /** The number for no peer. */
+  /** The peer number that means "no peer". */
   static final int NONE = -1;
 
   private static final int GROUPS =

@@ -9,7 +9,7 @@ import java.util.Random;
 
 /**
  * Generates linearizable histories from a seed. Each client has one call at a time. A call takes
- * effect at a random time between its call and its answer. Some calls have an unknown outcome: they
+ * effect at a random time between its start and its answer. Some calls have an unknown outcome: they
  * may take effect much later, or never. Used by one thread.
  */
 final class GeneratedHistory {

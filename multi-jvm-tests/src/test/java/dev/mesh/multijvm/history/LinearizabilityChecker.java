@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * call and its answer. Each key is checked separately, which is sufficient (Horn and Kroening,
  * "Faster linearizability checking via P-compositionality", 2015). Immutable, thread-safe.
  *
- * <p>The limit of configurations for each key bounds time and memory. A configuration takes a few
+ * <p>A limit on the number of configurations (states of the search) for each key bounds time and memory. A configuration takes a few
  * hundred bytes.
  */
 public final class LinearizabilityChecker<S> {
@@ -37,8 +37,7 @@ public final class LinearizabilityChecker<S> {
   }
 
   /**
-   * Checks a history. It is not linearizable if one key is not. Otherwise, the checker gives up if
-   * it has given up on one key.
+   * Checks a history. If the operations on any key are not linearizable, neither is the history. Otherwise, if the search has reached its limit for any key, the checker gives up.
    *
    * @param history the operations in any order
    */
@@ -105,7 +104,7 @@ public final class LinearizabilityChecker<S> {
     return new Verdict.NotLinearizable(key, unexplained, report);
   }
 
-  /** Returns the history as it was known at a time. */
+  /** Returns the history as it was known at the given time. */
   private static List<Operation> until(long time, List<Operation> history) {
     return history.stream()
         .filter(operation -> operation.called() <= time)

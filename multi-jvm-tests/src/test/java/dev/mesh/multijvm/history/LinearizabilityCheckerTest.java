@@ -222,7 +222,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void concurrentWritesTakeEffectInOneOfBothOrders() {
+  void concurrentWritesTakeEffectInEitherOrder() {
     at(0, 9, new Put("x", "a"), UNKNOWN);
     at(0, 9, new Put("x", "b"), UNKNOWN);
     at(10, 14, new Get("x"), found("a", 1));

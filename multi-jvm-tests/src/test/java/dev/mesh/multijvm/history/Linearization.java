@@ -13,13 +13,11 @@ import java.util.stream.IntStream;
 
 /**
  * The search for an order of one key's operations that explains all answers. It is the algorithm of
- * Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with the memory of tried
+ * Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with the cache of tried
  * configurations from Lowe, "Testing for Linearizability" (2017). An operation that was answered
  * before another was called must come first.
  *
- * <p>An operation with an unknown outcome may take effect at any time after its call, or never. The
- * search tries it only directly before an operation that is impossible without it, which {@link
- * Model} permits. Many such operations are therefore cheap. Use each object once, from one thread.
+ * <p>An operation with an unknown outcome may take effect at any time after its call, or never. The search places such an operation only directly before another operation that would otherwise be impossible; {@link Model} explains why this is enough. Even many unknown outcomes therefore cost little. Use each object once, from one thread.
  */
 final class Linearization<S> {
   /** The results of a search. */
@@ -51,7 +49,7 @@ final class Linearization<S> {
   private final BitSet done = new BitSet();
 
   /**
-   * The tried configurations, each with its sets of operations with unknown outcomes. No set
+   * For each tried configuration, the sets of unknown-outcome operations that were used to reach it. No set
    * contains another.
    */
   private final Map<Configuration<S>, List<BitSet>> tried = new HashMap<>();
@@ -63,12 +61,11 @@ final class Linearization<S> {
   private final Deque<Step<S>> steps = new ArrayDeque<>();
 
   /**
-   * The part of the search state that decides whether the remaining operations can be ordered,
-   * together with the unused operations with unknown outcomes.
+   * A part of the search state. Whether the remaining operations can be ordered depends only on this part and on which unknown-outcome operations are still unused.
    *
    * @param first the first operation with a known outcome that is not in the order
    * @param later the later operations with known outcomes that are in the order
-   * @param stateBefore the state before the last operation, if its outcome is unknown
+   * @param stateBefore the state before the last operation, if that operation's outcome is unknown
    */
   private record Configuration<S>(int first, BitSet later, S state, Optional<S> stateBefore) {}
 
@@ -156,7 +153,7 @@ final class Linearization<S> {
     }
   }
 
-  /** Returns whether a step removes a value for good that a remaining operation has read. */
+  /** Returns whether a step permanently removes a value that a remaining operation must still read. */
   private boolean skipsReaders(S state, S next) {
     Optional<String> left = model.visible(state);
     return left.isPresent()
@@ -201,8 +198,7 @@ final class Linearization<S> {
   }
 
   /**
-   * Returns the operations that may come next: all that were called before the first answer that is
-   * not explained yet. Those with known outcomes come first, in the order of their answers, which
+   * Returns the operations that may come next: all operations that were called before the first unexplained answer. Operations with known outcomes come first, in the order of their answers, which
    * is the most likely order. Of several equal calls with unknown outcomes, only the earliest is
    * returned, because they are interchangeable.
    */

@@ -8,10 +8,10 @@ import java.util.List;
  * it.
  */
 final class Report {
-  /** The most earlier operations to show. */
+  /** The maximum number of earlier operations to show. */
   private static final int MAX_BEFORE = 12;
 
-  /** The most concurrent operations to show. */
+  /** The maximum number of concurrent operations to show. */
   private static final int MAX_CONCURRENT = 40;
 
   private static final double NANOS = 1e9;

@@ -18,8 +18,7 @@ import java.util.Optional;
 
 /**
  * A program that takes one lock again and again over HTTP, and writes to a {@link FencedFile}:
- * {@code LockClient URLS FILE FIRST_PEER}. The client that deletes the file {@code stall} beside it
- * stops renewing its session until another client has written, and then writes with the lock that
+ * {@code LockClient URLS FILE FIRST_PEER}. If a file named {@code stall} appears in the folder of {@code FILE}, the next client that gets the lock deletes that file, stops renewing its session until another client has written, and then writes with the lock that
  * it has lost.
  */
 final class LockClient {
@@ -81,7 +80,7 @@ final class LockClient {
       file.write(token, this::isAlive);
       renew();
     }
-    // The release must be acknowledged, so that it cannot meet the next request.
+    // Wait for the acknowledgement, so that a late release cannot undo the next lock request.
     String release = "/v1/locks/store?session=%s&token=%d".formatted(session, token);
     await().forever().until(() -> !isAlive() || send("DELETE", release, "").isPresent());
   }
@@ -93,7 +92,7 @@ final class LockClient {
     }
   }
 
-  /** Returns the answer if it is a success. Changes to the next peer if this one cannot answer. */
+  /** Returns the answer if it is a success. Changes to the next peer if the current peer cannot answer. */
   private Optional<JsonNode> send(String method, String path, String body) {
     try {
       HttpURLConnection http =

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Eight processes want one lock and write to one {@link FencedFile}, while peers are killed, frozen
+ * Eight processes compete for one lock and write to one {@link FencedFile}, while peers are killed, frozen
  * and cut off.
  */
 class LocksIT {

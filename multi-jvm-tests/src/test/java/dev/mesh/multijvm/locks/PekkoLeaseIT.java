@@ -78,7 +78,7 @@ class PekkoLeaseIT {
     assertFalse(reports(lost, "/running", "singleton"), "there are two singletons");
     awaitGuarded(majority, "entity", SHARD_LEASE);
     assertFalse(reports(lost, "/running", "entity"), "there are two entities");
-    lost.jvm().awaitExit(TestPeer.TIMEOUT); // its resolver has got no lease
+    lost.jvm().awaitExit(TestPeer.TIMEOUT); // its split brain resolver did not get the lease
   }
 
   /** Waits for the process that both runs an actor and holds its lease. */

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 
 /**
  * Keeps tasks running until the test opens the gate, so that tests do not depend on the machine's
- * speed. The gate is a file: its tasks end when the file is deleted. They therefore also end when
+ * speed. The gate is a file: its tasks end when the file is deleted. The tasks therefore also end when
  * the test deletes its folder, even if their peer was killed. Used by one thread.
  */
 public final class Gate {

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** Checks of acknowledged tasks that all tests with faults share. */
+/** Assertions about acknowledged tasks, shared by all tests that inject faults. */
 public final class TaskChecks {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
@@ -31,7 +31,7 @@ public final class TaskChecks {
     awaitCompleted(() -> client, ids);
   }
 
-  /** Waits until all of these tasks are completed, and asks a client of the supplier each time. */
+  /** Waits until all of these tasks are completed. Gets a client from the supplier for each poll. */
   public static void awaitCompleted(Supplier<MeshClient> client, Collection<String> ids) {
     await("all " + ids.size() + " tasks are completed")
         .atMost(TestPeer.TIMEOUT)
@@ -65,7 +65,7 @@ public final class TaskChecks {
     }
   }
 
-  /** Checks that each of these tasks was awarded more than once. */
+  /** Checks that each of these tasks was awarded (assigned to a peer) more than once. */
   public static void assertAwardedAgain(MeshClient client, Collection<String> ids) {
     for (String id : ids) {
       JsonNode task = client.awaitTask(id);

@@ -27,7 +27,7 @@ public final class Voters {
                     client.voters().values().stream().map(Set::size).collect(Collectors.toSet())));
   }
 
-  /** Waits until a peer is no voter of any group, and each group has {@code voters} others. */
+  /** Waits until a peer is no longer a voter of any group, and each group has {@code voters} other voters. */
   public static void awaitReplaced(MeshClient client, String peer, int voters) {
     await(peer + " is replaced")
         .atMost(TestPeer.TIMEOUT)

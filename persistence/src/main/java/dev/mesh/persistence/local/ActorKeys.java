@@ -5,9 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Keys of the data of persistent actors: the kind, the length of the persistence id, the id, then
- * numbers, big-endian. So keys sort by actor and number. With its length in front, no id is a
- * prefix of another.
+ * Builds the keys under which the data of persistent actors is stored. A key consists of the kind of data, the length of the persistence id, the id, and any numbers (big-endian). So keys sort by actor and number. Because the length comes first, the keys of two actors stay apart even if one id is a prefix of the other.
  */
 final class ActorKeys {
   /** The longest persistence id, in bytes of UTF-8. */
@@ -15,7 +13,7 @@ final class ActorKeys {
 
   private ActorKeys() {}
 
-  /** Returns the key of an unnumbered value: there is one per actor and kind. */
+  /** Returns the key of a value without a number. Each actor has one such value of each kind. */
   static byte[] of(byte kind, String id) {
     return begin(kind, id, 0).array();
   }

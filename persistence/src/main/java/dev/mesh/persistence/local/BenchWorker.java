@@ -62,7 +62,7 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
     this.recovered = recovered;
   }
 
-  /** Completes {@code recovered} with the actor once it has recovered. */
+  /** Creates the actor's behavior. After its recovery, the actor completes {@code recovered} with a reference to itself. */
   static Behavior<Command> create(
       String id, JournalBench.Load load, CompletableFuture<ActorRef<Command>> recovered) {
     return Behaviors.setup(context -> new BenchWorker(context, id, load, recovered));

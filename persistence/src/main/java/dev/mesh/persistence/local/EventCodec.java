@@ -27,7 +27,7 @@ final class EventCodec {
     this.serialization = SerializationExtension.get(system);
   }
 
-  /** Throws what the event's serializer throws. */
+  /** Encodes an event. Passes on any exception from the event's serializer. */
   byte[] encode(PersistentRepr event) {
     Object value = event.payload() instanceof Tagged tagged ? tagged.payload() : event.payload();
     SerializedValue payload = SerializedValue.of(serialization, value);
@@ -57,7 +57,7 @@ final class EventCodec {
   }
 
   /**
-   * @throws StoreException if the record is damaged; otherwise, what the event's serializer throws
+   * Decodes an event. Throws {@link StoreException} if the record is damaged, and passes on any exception from the event's serializer.
    */
   PersistentRepr decode(String id, long number, byte[] key, byte[] record, StoreReader from) {
     ByteBuffer source = Records.open(record, VERSION, from, Keyspace.EVENTS, key);

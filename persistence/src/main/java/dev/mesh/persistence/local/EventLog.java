@@ -14,8 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The events of persistent actors, numbered from 1 for each actor, and each actor's highest number,
- * which remains when its events are deleted. An append must continue after the highest number, so a
+ * The stored events of persistent actors, numbered from 1 for each actor. An actor's highest sequence number is kept even after its events are deleted. An append must continue after the highest number, so a
  * second writer with the same persistence id can neither overwrite an event nor leave a gap.
  * Thread-safe.
  */
@@ -62,14 +61,14 @@ public final class EventLog {
     this.store = store;
   }
 
-  /** Returns the event log of {@code store}, which all actor systems with this store share. */
+  /** Returns the event log of {@code store}. All actor systems that use this store get the same instance. */
   static EventLog of(Store store) {
     return store.shared(EventLog.class, EventLog::new);
   }
 
   /**
    * Stores all runs atomically. The stage completes once they are synced, and fails with {@link
-   * StoreException} if they do not continue the actor's events.
+   * StoreException} if their sequence numbers do not directly follow the actor's last one.
    */
   CompletionStage<Void> append(String id, List<Run> runs) {
     Numbers numbers = numbers(id);
@@ -163,7 +162,7 @@ public final class EventLog {
         return numbers;
       }
     }
-    Numbers read = new Numbers(); // without the lock, which the writer thread needs
+    Numbers read = new Numbers(); // read outside the lock, so as not to block the writer thread
     read.highest = readHighest(id);
     read.used = read.highest;
     synchronized (known) {

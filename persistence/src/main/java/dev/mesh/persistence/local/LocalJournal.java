@@ -23,7 +23,7 @@ import scala.jdk.javaapi.FutureConverters;
  * stops the persistent actor.
  */
 public final class LocalJournal extends AsyncWriteJournal {
-  /** Runs blocking reads of both plugins. */
+  /** The dispatcher for the blocking reads of this journal and of {@link LocalSnapshotStore}. */
   static final String READ_DISPATCHER = "mesh.persistence.local.replay-dispatcher";
 
   private final StoreExtension extension;
@@ -61,8 +61,7 @@ public final class LocalJournal extends AsyncWriteJournal {
   }
 
   /**
-   * Adds the records of an atomic write to {@code runs}. Returns why the write is rejected, if it
-   * is.
+   * Adds the records of an atomic write to {@code runs}. Returns the reason if the write is rejected.
    */
   private Optional<Exception> encode(AtomicWrite write, List<EventLog.Run> runs) {
     long first = write.lowestSequenceNr();
@@ -113,7 +112,7 @@ public final class LocalJournal extends AsyncWriteJournal {
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     Store store = extension.store();
-    // Earlier writes of this id may still wait for room: whenRoom() lets them go first.
+    // Earlier writes of this id may still wait for room in the queue; whenRoom() runs them first.
     return FutureConverters.asScala(
         store.whenRoom().thenCompose(room -> EventLog.of(store).highest(persistenceId)));
   }

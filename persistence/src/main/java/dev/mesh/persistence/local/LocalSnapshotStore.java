@@ -21,7 +21,7 @@ import scala.jdk.javaapi.FutureConverters;
 /**
  * {@code mesh.persistence.local.snapshot-store}: a Pekko Persistence snapshot store in the peer's
  * {@link Store}. Acknowledges saves and deletions once they are synced. All work runs on {@link
- * LocalJournal#READ_DISPATCHER}, since it blocks.
+ * LocalJournal#READ_DISPATCHER}, because the work blocks on the disk.
  */
 public final class LocalSnapshotStore extends SnapshotStore {
   private final StoreExtension extension;

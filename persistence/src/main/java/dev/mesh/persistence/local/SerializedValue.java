@@ -7,7 +7,7 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * A value with what is needed to read it again: its serializer's id, the manifest and the bytes.
+ * A serialized value with everything needed to deserialize it: its serializer's id, the manifest and the bytes.
  */
 final class SerializedValue {
   private final int serializer;

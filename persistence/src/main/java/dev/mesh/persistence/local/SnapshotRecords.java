@@ -15,8 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Snapshots of persistent actors. Each has a head, whose content the caller encodes, and a body in
- * parts, so that no value is large. Both are written in one batch, which is held in memory. Reads
+ * Snapshots of persistent actors. Each snapshot has a head (metadata that the caller encodes) and a body. The body is split into parts, so that no stored value is large. Head and body are written in one batch, which is held in memory. Reads
  * block. Thread-safe.
  */
 final class SnapshotRecords {
@@ -67,7 +66,7 @@ final class SnapshotRecords {
     return heads;
   }
 
-  /** Returns the body of a snapshot whose head the same reader has returned. */
+  /** Returns the body of a snapshot. Pass the same {@code reader} that was used to read the snapshot's head. */
   byte[] body(StoreReader reader, String id, long number) {
     byte[] headKey = ActorKeys.of(HEAD, id, number);
     byte[] head = reader.get(Keyspace.SNAPSHOTS, headKey);

@@ -47,7 +47,7 @@ public final class CompositeMachine extends StoredMachine {
    * Opens the state of a group. It is empty at first.
    *
    * @param reads runs queries, which read from disk
-   * @param parts constructors of the parts; all parts share the given store. Number 2 is reserved
+   * @param parts constructors of the parts; all parts share the given store. Part number 2 is reserved
    *     for sessions.
    */
   public static CompositeMachine open(

@@ -7,10 +7,9 @@ import java.util.Arrays;
 
 /**
  * Where the state of a group lies in {@link Keyspace#MACHINE}. Each key consists of the group (2
- * bytes), the generation (4 bytes) and the machine's own key.
+ * bytes), the generation (4 bytes) and the key that the state machine has chosen.
  *
- * <p>A group has one current generation. A snapshot is staged in the next generation and then
- * becomes the current one. Generation 0 holds only the {@link GroupPointer}, which names the
+ * <p>A generation is a numbered copy of the group's state, and one generation is current. A received snapshot is written into the next generation, which then becomes current. Generation 0 holds only the {@link GroupPointer}, which names the
  * current generation.
  */
 final class GroupKeys {
@@ -54,7 +53,7 @@ final class GroupKeys {
         .array();
   }
 
-  /** Returns the machine's own part of a key. */
+  /** Returns a key without its group and generation. */
   static byte[] machineKey(byte[] key) {
     return Arrays.copyOfRange(key, PREFIX_BYTES, key.length);
   }

@@ -55,7 +55,7 @@ public final class GroupStore {
     batch.deleteRange(Keyspace.MACHINE, GroupKeys.pointer(group), GroupKeys.end(group));
   }
 
-  /** Returns the index of the last entry that was committed, or 0 if there was none. */
+  /** Returns the index of the last entry whose changes are queued or stored, or 0 if there is none. */
   public long appliedIndex() {
     return appliedIndex;
   }

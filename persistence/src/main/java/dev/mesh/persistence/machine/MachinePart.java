@@ -3,7 +3,7 @@ package dev.mesh.persistence.machine;
 import dev.mesh.protocols.Bytes;
 
 /**
- * One of the states in a {@link CompositeMachine}. Like a {@link StateMachine} it is deterministic.
+ * One part of a {@link CompositeMachine}, such as the journal or the shared memory. Like a {@link StateMachine} it is deterministic.
  * All methods except {@link #answer} are called by the machine's thread.
  *
  * <p>Each part has a fixed number from 0 to 15. All its commands, queries and keys have this number

@@ -6,11 +6,10 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * The commands of {@link SessionPart}. Encoded as part and format (1 byte), kind (1 byte) and the
- * fields in order.
+ * The commands of {@link SessionPart}. The encoding is one byte for the {@link MachinePart} number and the format version, one byte for the kind of command, and then the fields in order.
  */
 sealed interface SessionCommand {
-  /** Part 2, format 1. */
+  /** The first byte of each command: machine part 2, format version 1. */
   int FORMAT = 0x21;
 
   Bytes encode();
@@ -76,7 +75,7 @@ sealed interface SessionCommand {
     return decoded;
   }
 
-  /** The outcome of a {@link Run} command. The order is part of the binary form. */
+  /** The outcome of a {@link Run} command. Do not reorder the constants: they are encoded by position. */
   enum Status {
     /** The command was applied, now or earlier. */
     DONE,

@@ -19,9 +19,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A {@link ReplicatedLog} that applies each command at most once, even if the log below proposes it
- * again after an unknown outcome. It opens a session with each group at the first command and
- * numbers the commands in it. If a group has dropped the session, the next command opens another.
+ * A {@link ReplicatedLog} that applies each command at most once, even if the underlying log proposes the command
+ * again after an unknown outcome. The first command for a group opens a session with that group, and the commands of a session are numbered. If a group has dropped the session, the next command opens another.
  *
  * <p>A command that fails with {@code OUTCOME_UNKNOWN} was applied once or not at all. Thread-safe.
  * No call blocks.
@@ -129,7 +128,7 @@ public final class SessionedLog implements ReplicatedLog {
 
   /**
    * Opens a session. If the outcome is unknown, reports that nothing was done: an unused session
-   * does no harm, and the group drops it in time.
+   * does no harm, and the group eventually drops it.
    */
   private CompletionStage<Long> open(GroupId group) {
     return log.get()

@@ -39,7 +39,7 @@ public final class StagedState {
     return write();
   }
 
-  /** Makes this the state of the group. Completes when all of it is on disk. */
+  /** Makes this staged state the group's current state. Completes when the whole state is on disk. */
   public CompletionStage<Long> finish(long appliedIndex) {
     return finish(appliedIndex, Bytes.EMPTY);
   }

@@ -5,16 +5,13 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The state that a Raft group replicates. Commands change it, one log entry after the other, and it
- * is deterministic. The same commands in the same order give the same state and the same answers at
+ * The state that a Raft group replicates. Commands change the state, one log entry after the other. A machine is deterministic: the same commands in the same order give the same state and the same answers at
  * every replica. Therefore a machine reads no clock, uses no random numbers and looks at nothing
  * but its own state.
  *
  * <p><b>Durability.</b> The changes of an entry and its index are one write batch. The machine
  * queues this batch but does not wait for it. If a crash loses the batch, the replica applies the
- * entry again from the group's log. The host's later writes, such as the compaction of the log up
- * to that entry, never survive without the batch, because all of them are in the store's one
- * write-ahead log.
+ * entry again from the group's log. Such a crash also loses all later writes of the replica, such as the compaction of the log up to that entry, because all writes go through the same write-ahead log.
  *
  * <p><b>Threads.</b> Only the group's actor calls a machine. The returned stages complete on other
  * threads. No call waits for the disk to sync.

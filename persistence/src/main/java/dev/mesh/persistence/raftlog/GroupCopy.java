@@ -36,7 +36,7 @@ public final class GroupCopy {
   /**
    * Reads a group from a peer's store.
    *
-   * @param commitIndex an index that the peer has applied. The copy is newer if the stored state is
+   * @param commitIndex an index that the peer has applied. If the stored state is already beyond this index, the copy has that newer state
    * @throws StoreException if the store does not have the group up to that index
    */
   public GroupCopy(StoreReader source, GroupId group, long commitIndex) {
@@ -62,7 +62,7 @@ public final class GroupCopy {
     return stateIndex + entries.size();
   }
 
-  /** Writes the group into the store of a new mesh's only founder. Blocks. */
+  /** Writes the group into the store of {@code founder}, the only peer of a new mesh. Blocks. */
   public void restoreTo(Store target, PeerId founder) {
     List<LogRecord> records = new ArrayList<>();
     records.add(new LogRecord.TermAndVote(new HardState(TERM, Optional.empty())));

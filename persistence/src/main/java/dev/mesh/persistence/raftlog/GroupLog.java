@@ -92,7 +92,7 @@ final class GroupLog implements LogWriter {
         : 0;
   }
 
-  /** Returns the last mark in a batch. */
+  /** Returns the last {@link SnapshotMark} (compaction point) in a batch. */
   private static Optional<SnapshotMark> mark(List<LogRecord> records) {
     return records.stream().flatMap(it -> mark(it).stream()).reduce((older, newer) -> newer);
   }

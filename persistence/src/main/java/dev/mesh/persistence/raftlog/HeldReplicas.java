@@ -24,7 +24,7 @@ import java.util.TreeMap;
 /**
  * The groups that this peer holds a replica of. A replica is recorded before its log is opened. If
  * a crash interrupts an erasure, the next start completes it. An erased replica leaves a record, so
- * that a later replica of the same group is not mistaken for it. Methods block until the change is
+ * that a later replica of the same group is not mistaken for the erased replica. Methods block until the change is
  * on disk. Not thread-safe.
  */
 public final class HeldReplicas {
@@ -51,7 +51,7 @@ public final class HeldReplicas {
   /**
    * A replica on this peer.
    *
-   * @param incarnation distinguishes it from this peer's other replicas of the group, see {@link
+   * @param incarnation distinguishes this replica from this peer's earlier and later replicas of the group, see {@link
    *     Membership}
    * @param bootstrap the membership with which its log began
    */
@@ -60,7 +60,7 @@ public final class HeldReplicas {
   /**
    * The replicas recorded in a store.
    *
-   * @param halfErased groups whose erasure the next start completes
+   * @param halfErased groups whose erasure was interrupted and will be completed at the next start
    * @param erased groups whose replica was erased
    */
   record OnRecord(SortedMap<GroupId, Held> held, List<GroupId> halfErased, List<GroupId> erased) {}
@@ -137,8 +137,7 @@ public final class HeldReplicas {
   }
 
   /**
-   * Adds to {@code batch} the deletion of the records of erased replicas, so that their groups can
-   * be founded here again. Use this only when the mesh gives up its lost peers. Groups that have
+   * Forgets which replicas were erased, by adding deletions to {@code batch}. This peer can then be a founder of those groups again. Use this only when the mesh gives up its lost peers. Groups that have
    * lost all replicas are then founded again, and the votes and acknowledgements of the old
    * replicas no longer count.
    */

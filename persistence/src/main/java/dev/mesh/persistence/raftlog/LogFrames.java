@@ -17,7 +17,7 @@ import java.util.List;
 
 /**
  * The keys and values of one group's log in {@link Keyspace#LOGS}. Batches are numbered from 1, and
- * the head says which ones were dropped. Every value is a {@linkplain Records record} that begins
+ * a {@link Head} record says which batches were dropped. Every value is a {@linkplain Records record} that begins
  * with the ids of the mesh and the group.
  */
 final class LogFrames {
@@ -53,7 +53,7 @@ final class LogFrames {
         .array();
   }
 
-  /** Returns a key after those of all batches. */
+  /** Returns a key that sorts after the keys of all batches. */
   byte[] endKey() {
     return batchKey(-1); // the largest, as keys are compared unsigned
   }
@@ -66,7 +66,7 @@ final class LogFrames {
     while (key != null) {
       int group = ByteBuffer.wrap(key).getShort(1) & 0xFFFF;
       groups.add(new GroupId(group));
-      // No batch has the number -1, the largest key, as keys are compared unsigned.
+      // Skip to the next group. Keys are compared unsigned, so -1 sorts after every batch number.
       key = from.firstKey(Keyspace.LOGS, batchKey(group, -1), end);
     }
     return groups;

@@ -23,11 +23,9 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 
 /**
- * Inspects the replicas of a stopped peer and reports what is inconsistent. A peer can start with a
- * group that has no problems. Changes nothing on disk. Not thread-safe.
+ * Inspects the replicas of a stopped peer and reports what is inconsistent. If no problem is reported for a group, the peer can start its replica of that group. Changes nothing on disk. Not thread-safe.
  *
- * <p>Holds one group's log in memory at a time, as a running peer does. Beyond {@value
- * #MAX_PROBLEMS}, the problems of a group are only counted.
+ * <p>Holds one group's log in memory at a time, as a running peer does. Lists at most {@value #MAX_PROBLEMS} problems for each group, and only counts the rest.
  */
 public final class LogInspector implements AutoCloseable {
   static final int MAX_PROBLEMS = 20;
@@ -61,7 +59,7 @@ public final class LogInspector implements AutoCloseable {
   /**
    * Opens the folder of a stopped peer.
    *
-   * @throws StoreException if the folder is not a peer's, is in use, is damaged as a whole, or has
+   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged as a whole, or has
    *     another format
    */
   public static LogInspector open(Path folder, StoreSettings settings, PayloadDecoder decoder) {
@@ -78,7 +76,7 @@ public final class LogInspector implements AutoCloseable {
     return store.folder();
   }
 
-  /** Returns the folder's peer; empty if it never got an id. */
+  /** Returns the id of the peer that owns the folder; empty if no id was ever stored. */
   public Optional<PeerId> peer() {
     return PeerIdentity.peerId(store);
   }
@@ -89,7 +87,7 @@ public final class LogInspector implements AutoCloseable {
   }
 
   /**
-   * Returns the groups that have a record, a log or a machine's state in the store, in order.
+   * Returns the groups that have a record in {@link HeldReplicas}, a log or a machine's state in the store, in order.
    * Leaves out groups that are half erased: the next start completes the erasure.
    */
   public List<GroupId> groups() {

@@ -10,15 +10,14 @@ public interface LogWriter {
   /**
    * Queues a batch after all earlier ones.
    *
-   * @param batch the core's number for this batch: the first after opening the log is 1, and each
-   *     further one is higher by 1
+   * @param batch the number that the Raft core gave this batch; the numbers are consecutive and start at 1 each time the log is opened
    * @param callback runs on the thread that writes, once the batch is synced. After a failure the
-   *     store refuses all writes: stop the core
+   *     store refuses all writes, so the caller must stop the Raft core
    */
   void append(long batch, List<LogRecord> records, WriteCallback callback);
 
   /**
-   * Returns why the log should not grow now; empty while it may. A batch is accepted in any case.
+   * Returns why the log should not grow now; empty if there is room. {@link #append} accepts a batch in either case.
    */
   Optional<String> busyReason();
 }

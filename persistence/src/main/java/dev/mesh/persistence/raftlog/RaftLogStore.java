@@ -10,12 +10,11 @@ import dev.mesh.protocols.raft.log.LogRecord;
 import java.util.function.Consumer;
 
 /**
- * The Raft logs of this peer's groups. Each {@code Persist} effect of a core is one batch of
- * records in the store, and a log is recovered by folding its records. Batches are written straight
+ * The Raft logs of this peer's groups. Each {@code Persist} effect of a Raft core is one batch of
+ * records in the store, and a log is recovered by replaying its records in order. Batches are written straight
  * to the store, not through a persistent actor, so that a group can have many writes under way.
  *
- * <p>The prefix of a log is dropped once the record of the compaction or of the installed snapshot
- * is synced ({@link LogRecord} says what may be dropped). Thread-safe. A {@link LogWriter} is not
+ * <p>A compaction or the installation of a snapshot writes a record. Once that record is synced, the prefix of the log is dropped ({@link LogRecord} says what may be dropped). Thread-safe. A {@link LogWriter} is not
  * thread-safe, and each group must have only one.
  */
 public final class RaftLogStore {
@@ -23,7 +22,7 @@ public final class RaftLogStore {
   private final MeshId mesh;
 
   /**
-   * @param mesh the mesh whose logs are accepted; those of others are refused
+   * @param mesh this peer's mesh; logs of other meshes are refused
    */
   public RaftLogStore(Store store, MeshId mesh) {
     this.store = store;

@@ -9,10 +9,10 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The claims of this actor system's persistent actors, shared by journal and snapshot store. A
+ * The claims of this actor system's persistent actors, shared by journal and snapshot store. A claim is the right to write with a persistence id; a newer claim fences all earlier writers. A
  * Pekko extension. Thread-safe.
  *
- * <p>Beyond the capacity the least recently used claim is dropped. The next write of that actor
+ * <p>When this cache is full, the least recently used claim is dropped. The next write of that actor
  * then claims its persistence id again; the sequence numbers still protect its events. Two actors
  * of one system with the same persistence id share a claim. Their appends differ only in the writer
  * id.

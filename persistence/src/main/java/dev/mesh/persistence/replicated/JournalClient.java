@@ -50,7 +50,7 @@ final class JournalClient {
     return settings.maxCommandBytes();
   }
 
-  /** Returns the number of groups that share the slices. */
+  /** Returns the number of groups among which the persistence ids are divided. */
   int groups() {
     return settings.groups();
   }
@@ -61,7 +61,7 @@ final class JournalClient {
   }
 
   /**
-   * Applies a change under this actor system's claim. Claims the persistence id first if there is
+   * Applies a change with the epoch of this actor system's claim, see {@link Claims}. Claims the persistence id first if there is
    * no claim yet. Fails with {@link JournalRefusedException} if the group refuses the change.
    *
    * @param command creates the command for an epoch

@@ -9,7 +9,7 @@ import java.util.Optional;
  * given these events sequence numbers, so the next write of the same actor incarnation fills these
  * numbers with placeholders.
  *
- * <p>Beyond the capacity the oldest range is dropped. The next write of that actor then fails
+ * <p>When this table is full, the oldest range is dropped. The next write of that actor then fails
  * because of the gap, and the actor recovers. Used by the journal's actor.
  */
 final class RejectedEvents {

@@ -28,8 +28,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import scala.Option;
 
 /**
- * Pekko Persistence queries of the replicated journal. Any replica can answer; this peer's own is
- * preferred. Thread-safe.
+ * Pekko Persistence queries of the replicated journal. Any replica can answer; the replica on this peer is preferred. Thread-safe.
  *
  * <ul>
  *   <li><b>Current</b> queries return all events acknowledged before the stream was run, and then
@@ -233,7 +232,7 @@ public final class ReplicatedReadJournal
   }
 
   /**
-   * Returns equal ranges of slices. With at least as many ranges as groups, each range is read from
+   * Returns equal ranges of slices. If the number of ranges is a multiple of the number of groups, each range is read from
    * one group only.
    *
    * @param numberOfRanges must divide 1024

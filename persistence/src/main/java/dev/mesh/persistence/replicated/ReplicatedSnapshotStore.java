@@ -34,7 +34,7 @@ import scala.runtime.BoxedUnit;
  * snapshot is held by the group that holds the actor's events. It is sent in parts and becomes
  * visible with the last one.
  *
- * <p>Loading a snapshot is the first step of a recovery. Therefore it first fences all earlier
+ * <p>Loading a snapshot is the first step of a recovery. Therefore loading begins by fencing all earlier
  * writers of the persistence id: their saves and deletions fail from then on.
  */
 public final class ReplicatedSnapshotStore extends SnapshotStore {
@@ -139,7 +139,7 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   /**
-   * Remembers a failed save. Right after this message, Pekko deletes the snapshot with the same
+   * Remembers a failed save. Right after sending {@code SaveSnapshotFailure}, Pekko deletes the snapshot with the same
    * sequence number, see {@link #doDeleteAsync(SnapshotMetadata)}.
    */
   @Override
@@ -156,7 +156,7 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
       "ReferenceEquality") // an equal but distinct object is an actor's own request to delete
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
     if (metadata == failedSave) {
-      // The failed save left nothing visible, but an older snapshot may have the same number.
+      // Delete nothing: the failed save is not visible, and an older snapshot may have its number.
       failedSave = null;
       return Future.successful(null);
     }

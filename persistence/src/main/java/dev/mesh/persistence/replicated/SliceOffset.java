@@ -68,7 +68,7 @@ public final class SliceOffset extends Offset {
     return new SliceOffset(numbers);
   }
 
-  /** Returns the commit number of the last event seen of a group, or 0 if none was seen. */
+  /** Returns the commit number of the last event seen from a group, or 0 if none was seen. */
   public long of(GroupId group) {
     return numbers.getOrDefault(group.value(), 0L);
   }

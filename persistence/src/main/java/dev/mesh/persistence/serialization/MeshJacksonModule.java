@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.function.Function;
 
 /**
- * Teaches Jackson the basic types of {@code dev.mesh.protocols}, a module without dependencies.
+ * Tells Jackson how to read and write the basic types of {@code dev.mesh.protocols}, because that module does not depend on Jackson.
  * {@link PeerId} and {@link MeshId} are strings, {@link GroupId} is a number, {@link Bytes} is
  * binary; ids can also be map keys. Named in {@code pekko.serialization.jackson.jackson-modules}.
  */

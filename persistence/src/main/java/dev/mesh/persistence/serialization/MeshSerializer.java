@@ -19,10 +19,8 @@ import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
  * Serializes {@link WireMessage}s: one byte of format version, the 16 bytes of the sender's mesh
  * id, then the message as CBOR. The manifest is the class name. Thread-safe.
  *
- * <p>Reading refuses messages of another mesh, of an unknown version, and of classes that are not
- * {@code WireMessage}s, with a {@link NotSerializableException}: Pekko's remoting logs it and drops
- * the message. The mesh is not checked while either side has none ({@link MeshId#NONE}), because
- * peers talk before they found a mesh, nor for a {@link WireMessage.ToAnyMesh}.
+ * <p>Reading throws {@link NotSerializableException} if a message comes from another mesh, has an unknown version, or is not a {@code WireMessage}. Pekko's remoting then logs the exception and drops
+ * the message. The mesh id is not checked while sender or receiver has {@link MeshId#NONE}, because peers exchange messages before their mesh exists. The id is also not checked for a {@link WireMessage.ToAnyMesh}.
  */
 public final class MeshSerializer extends SerializerWithStringManifest {
   /** The format version that this program reads and writes. */

@@ -50,8 +50,7 @@ public final class WireTraffic implements Extension {
   }
 
   /**
-   * Returns the messages sent per second, over the last 30 to 60 s, or longer if this is called
-   * less often. Empty in the first second.
+   * Returns the messages sent per second, averaged over the last 30 to 60 s. The period is longer if this method is called rarely. Empty in the first second.
    */
   public synchronized OptionalDouble sentPerSecond() {
     Sample now = new Sample(nanoTime.getAsLong(), sent.sum());

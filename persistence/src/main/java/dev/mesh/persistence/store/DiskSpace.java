@@ -15,8 +15,7 @@ import org.slf4j.LoggerFactory;
  * The free space of the disk that holds the data folder, and what to do when it runs out.
  *
  * <ul>
- *   <li>{@link #lowReason}: new work is refused while there is still room to finish the work that
- *       has begun, RocksDB's compactions included.
+ *   <li>{@link #lowReason}: new work is refused while there is still room to finish the work in progress, including RocksDB's compactions.
  *   <li>{@link #canRetry}: a write that failed on a full disk is tried again. RocksDB keeps nothing
  *       of such a write, and resumes a few seconds after there is space. But if the write has left
  *       an incomplete record in the log, the process must be restarted. A failed sync is never
@@ -43,7 +42,7 @@ final class DiskSpace {
   /** Looked up once, at the first check, because the lookup reads the list of all mounts. */
   private Optional<FileStore> disk = Optional.empty();
 
-  // Used by the writer alone.
+  // Used only by the thread that writes.
   private boolean isRetrying;
   private long lastFullNanos;
 
@@ -91,7 +90,7 @@ final class DiskSpace {
                 .formatted(folder, free / MIB, reserveBytes / MIB));
   }
 
-  /** Returns whether a write that failed may succeed later. Used by the writer alone. */
+  /** Returns whether a write that failed may succeed later. Used only by the thread that writes. */
   boolean canRetry(Throwable failure) {
     boolean isFull =
         failure instanceof RocksDBException refusal
@@ -112,7 +111,7 @@ final class DiskSpace {
     return now - lastFullNanos < RESUME_NANOS;
   }
 
-  /** Notes that a write has succeeded. Used by the writer alone. */
+  /** Notes that a write has succeeded. Used only by the thread that writes. */
   void onWritten() {
     if (isRetrying) {
       LOG.info("The disk has space again, and the waiting writes are done");

@@ -20,10 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes all waiting batches together and syncs once for all of them (group commit). Writes and
- * their callbacks keep the order of {@link #submit}. The work runs on a thread of its own, or on an
- * event loop that most writes come from, so that no other thread has to be woken.
+ * their callbacks keep the order of {@link #submit}. The work runs on a dedicated thread, or on the event loop that submits most writes. Using the event loop saves waking another thread.
  *
- * <p>The first failure ends writing for good: after a failed sync nobody knows what is on disk, and
+ * <p>The first failure stops all writing permanently: after a failed sync nobody knows what is on disk, and
  * a second sync may succeed without the data of the first (Rebello et al., "Can Applications
  * Recover from fsync Failures?", USENIX ATC 2020). The only exception is a full disk: {@link
  * DiskSpace#canRetry}.
@@ -54,13 +53,13 @@ final class GroupCommit implements AutoCloseable {
   // Guarded by lock.
   private ArrayDeque<QueuedWrite> queue = new ArrayDeque<>();
   private ArrayDeque<QueuedWrite> spare = new ArrayDeque<>();
-  private boolean scheduled; // a write is under way, or an executor was asked for one
+  private boolean scheduled; // a write is under way, or is waiting in an executor
   private boolean closing;
   private StoreException firstFailure; // the first failure, or null
 
   private final LongAdder syncs = new LongAdder();
 
-  /** A moving average, changed only by the thread that writes. */
+  /** The moving average of the duration of a synced write. Changed only by the thread that writes. */
   private volatile long syncNanos;
 
   private final LongAdder writes = new LongAdder();
@@ -215,7 +214,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Writes the batches. Returns the failure, {@link #retryLater} if the disk is full, or null. */
+  /** Writes the batches. Returns null on success, {@link #retryLater} if the disk is full, and otherwise the failure. */
   private StoreException write(ArrayDeque<QueuedWrite> taken, List<Batch> batches) {
     StoreException before = failure();
     if (before != null) {

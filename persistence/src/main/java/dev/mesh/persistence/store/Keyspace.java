@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
  * family.
  */
 public enum Keyspace {
-  /** The peer itself: folder format, identity, promises, which replicas it holds, past metrics. */
+  /** Data about the peer itself: the folder format, its identity, its promise in the bootstrap protocol, the list of its replicas, and past metrics. */
   META("default"),
   /** Events of persistent actors. */
   EVENTS("events"),

@@ -28,7 +28,7 @@ public final class OpenStores {
   }
 
   /**
-   * A share in an open store. The store is closed with its last lease. Closing a lease twice does
+   * A counted reference to an open store. The store is closed when its last lease is closed. Closing a lease twice does
    * nothing.
    */
   public static final class Lease implements AutoCloseable {
@@ -68,8 +68,7 @@ public final class OpenStores {
   }
 
   /**
-   * Acquires a lease as {@link #acquire(Path, StoreSettings)} does, with the engine that {@code
-   * wrap} returns.
+   * Acquires a lease as {@link #acquire(Path, StoreSettings)} does. {@code wrap} may replace the engine, for example to inject failures in a test.
    */
   static Lease acquire(Path folder, StoreSettings settings, UnaryOperator<Engine> wrap) {
     Path key = folder.toAbsolutePath().normalize();

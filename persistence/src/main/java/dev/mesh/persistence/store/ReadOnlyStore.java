@@ -4,8 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The store of a stopped peer, opened for inspection. Changes nothing in the folder, not even what
- * the peer's next start would repair. Thread-safe.
+ * The store of a stopped peer, opened for inspection. Changes nothing in the folder, and does not even make the repairs that a starting peer would make. Thread-safe.
  */
 public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   private final Path folder;
@@ -23,7 +22,7 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   /**
    * Opens the store in {@code folder}. No peer can start on the folder until this store is closed.
    *
-   * @throws StoreException if the folder is not a peer's, is in use, is damaged, or has another
+   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged, or has another
    *     format
    */
   public static ReadOnlyStore open(Path folder, StoreSettings settings) {

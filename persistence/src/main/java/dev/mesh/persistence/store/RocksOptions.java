@@ -12,7 +12,7 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WALRecoveryMode;
 
-/** RocksDB's options: for a small machine, and for a log that never loses data unnoticed. */
+/** RocksDB's options. They suit a small machine, and make RocksDB detect data that is missing from its write-ahead log. */
 final class RocksOptions implements AutoCloseable {
   private static final int BITS_PER_KEY = 10;
   private static final int BACKGROUND_JOBS = 2;
@@ -21,7 +21,8 @@ final class RocksOptions implements AutoCloseable {
   private static final long INFO_LOG_BYTES = 1 << 20;
   private static final int INFO_LOGS = 2;
 
-  // Refuses a log that is missing or shorter than what was synced. The Java API has no setter.
+  // Makes RocksDB refuse a write-ahead log that is missing or shorter than its synced length.
+  // Given as a property, because the Java API has no setter for this option.
   private static final Properties VERIFY_LOGS = new Properties();
 
   static {

@@ -25,8 +25,7 @@ import org.rocksdb.RocksDBException;
  *   <li>While the disk is full, writes wait. Any other failure of a write makes the store read-only
  *       until the process is restarted.
  *   <li>New work is refused while the disk is nearly full or too slow: {@link #busyReason}.
- *   <li>Opening cuts off an incomplete write at the end of the log, which a crash leaves, and
- *       refuses any other damage, such as a missing or shortened log: {@link RocksOptions}.
+ *   <li>A crash can leave an incomplete write at the end of the write-ahead log. Opening the store removes that write, but fails on any other damage, such as a missing or shortened log: {@link RocksOptions}.
  * </ul>
  */
 public final class Store implements StoreReader, AutoCloseable {
@@ -126,8 +125,7 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Opens a store as {@link #open(Path, StoreSettings)} does, with the engine that {@code wrap}
-   * returns.
+   * Opens a store as {@link #open(Path, StoreSettings)} does. {@code wrap} may replace the {@link Engine}, for example to inject failures in a test.
    */
   public static Store open(Path folder, StoreSettings settings, UnaryOperator<Engine> wrap) {
     Path absolute = folder.toAbsolutePath().normalize();
@@ -171,7 +169,7 @@ public final class Store implements StoreReader, AutoCloseable {
   /**
    * Returns whether the store has a record of its format. Only a new store lacks that record.
    *
-   * @throws StoreException if the format is not this program's
+   * @throws StoreException if this program does not support the format
    */
   static boolean hasKnownFormat(StoreReader store, Path folder) {
     byte[] format = store.get(Keyspace.META, FORMAT_KEY);
@@ -189,8 +187,7 @@ public final class Store implements StoreReader, AutoCloseable {
 
   /**
    * Queues a batch. The stage fails with {@link StoreException} if the write fails: its outcome is
-   * then unknown, and the store refuses further writes. A write is never refused because the queue
-   * is long: callers that can postpone work check {@link #busyReason} or {@link #whenRoom} first.
+   * then unknown, and the store refuses further writes. The store accepts a write however long the queue is, so callers that can postpone work check {@link #busyReason} or {@link #whenRoom} first.
    */
   public CompletionStage<Void> write(Batch batch, Durability durability) {
     CompletableFuture<Void> written = new CompletableFuture<>();
@@ -221,14 +218,13 @@ public final class Store implements StoreReader, AutoCloseable {
     return diskFullReason().or(budget::busyReason);
   }
 
-  /** Returns why the disk has no space for new work; empty while it has. */
+  /** Returns why the disk has no space for new work; empty if there is enough space. */
   public Optional<String> diskFullReason() {
     return disk.lowReason();
   }
 
   /**
-   * Completes when the queued writes take less than {@link StoreSettings#maxWaitingBytes}: at once,
-   * or on the thread that writes. Call it before each write.
+   * Completes when the queued writes take less than {@link StoreSettings#maxWaitingBytes}. If the stage has to wait, it completes on the thread that writes. Call this method before each write.
    */
   public CompletionStage<Void> whenRoom() {
     return budget.whenRoom();

@@ -29,7 +29,7 @@ public final class StoreExtension implements Extension {
   }
 
   /**
-   * Sets the store of this system. The caller opened it, and closes it after the system has ended.
+   * Sets the store of this system. The caller has opened the store, and must close it after the system has ended.
    *
    * @throws IllegalStateException if this system already uses another store
    */

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>A write is never refused, since most writes finish work that was accepted before. Instead, new
  * work is accepted only while less than half of the budget is used ({@link #busyReason}), and
- * accepted work continues while any of it is left ({@link #whenRoom}). A caller makes one write
- * each time {@code whenRoom} has completed, so the budget is exceeded by little.
+ * accepted work continues while some of the budget is left ({@link #whenRoom}). A caller makes one write
+ * each time {@code whenRoom} has completed, so the budget is exceeded only slightly.
  */
 final class WriteBudget {
   /** Memory that a queued write takes besides its keys and values. */
@@ -61,9 +61,9 @@ final class WriteBudget {
       ended.forEach(batch -> bytes -= weight(batch));
     }
     for (CompletableFuture<Void> next = next(); next != null; next = next()) {
-      next.complete(null); // usually writes at once, which uses the budget again
+      next.complete(null); // the waiting caller usually writes at once, which uses budget
       synchronized (this) {
-        waiting.remove(); // only now, so that no other caller overtakes
+        waiting.remove(); // only after complete(), so that no new caller can go first
       }
     }
   }

@@ -6,7 +6,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Throws if the plugin serializes without transport information, which references to actors need.
+ * A serializer that throws if the plugin has not set Pekko's transport information. Actor references cannot be serialized without that information.
  */
 public final class ActorHolderSerializer extends SerializerWithStringManifest {
   private final ExtendedActorSystem system;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 /** An actor system with the plugin under test, and a new persistence id for each test. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class PluginContract {
-  /** The actor instance that a write comes from; plugins return it. */
+  /** The id of the actor instance that sends a write. Plugins repeat the id in their replies. */
   static final int INSTANCE = 1;
 
   private static final Config CONTRACT =

@@ -36,7 +36,7 @@ class EventLogTest {
 
   @Test
   void theHighestNumberWaitsForWritesUnderWay() {
-    Semaphore permits = new Semaphore(1); // the store's first write: its format
+    Semaphore permits = new Semaphore(1); // lets a new store write its format version
     AtomicBoolean writing = new AtomicBoolean();
     Store store =
         Store.open(

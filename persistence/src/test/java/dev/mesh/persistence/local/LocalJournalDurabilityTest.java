@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDBException;
 
-/** Persistent actors on the local plugins, through kills and failures of the disk. */
+/** Tests persistent actors on the local plugins when the process is killed or the disk fails. */
 class LocalJournalDurabilityTest {
   @TempDir Path temp;
 

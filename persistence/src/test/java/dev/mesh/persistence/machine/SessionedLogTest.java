@@ -136,7 +136,7 @@ class SessionedLogTest {
   @Test
   void recognizesCopiesAfterARestartAndInASnapshot() {
     propose(1);
-    assertEquals("1", applied()); // waits until it is stored
+    assertEquals("1", applied()); // waits until the change is stored
     Bytes last = group.committed.get(1);
     GroupOfOne reopened = new GroupOfOne(store);
     assertEquals("1", SessionCommand.Answer.decode(reopened.commit(last)).answer().asUtf8());
@@ -158,7 +158,7 @@ class SessionedLogTest {
   }
 
   @Test
-  void reportsAnUnknownOutcomeAndOpensAnotherSessionAfterTheGroupDroppedIt() {
+  void reportsAnUnknownOutcomeForAnEvictedSessionAndOpensANewSession() {
     propose(1);
     for (int i = 0; i < SessionPart.MAX_SESSIONS; i++) {
       group.commit(new SessionCommand.Open().encode());

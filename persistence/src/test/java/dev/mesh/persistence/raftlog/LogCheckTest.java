@@ -62,7 +62,7 @@ class LogCheckTest {
   }
 
   @Test
-  void foldsAndCountsAWholeLog() {
+  void replaysAndCountsAnIntactLog() {
     LogCheck check = new LogCheck(store, MESH, GROUP, problems::add);
     assertTrue(check.run(fold), problems.toString());
     assertEquals(3, check.batches());
@@ -90,7 +90,7 @@ class LogCheckTest {
   }
 
   @Test
-  void reportsAMissingFront() {
+  void reportsThatTheStartOfTheLogIsMissing() {
     write(new Batch().delete(Keyspace.LOGS, FRAMES.batchKey(3)));
     assertProblems("batches 3 to 3 are missing");
   }

@@ -45,7 +45,7 @@ class LogInspectorTest {
   private static final HardState VOTED = new HardState(2, Optional.of(B));
   private static final Bytes COMMAND = Bytes.utf8("command");
 
-  /** Each payload is one command; labels are not used. */
+  /** Treats each payload as one command. */
   private static final LogInspector.PayloadDecoder DECODER =
       new LogInspector.PayloadDecoder() {
         @Override
@@ -234,7 +234,7 @@ class LogInspectorTest {
   }
 
   @Test
-  void keepsPeersFromStartingMeanwhile() {
+  void keepsPeersFromStartingDuringAnInspection() {
     try (LogInspector inspector = open()) {
       assertThrows(
           StoreException.class, () -> Store.open(inspector.folder(), StoreFixtures.settings()));
@@ -242,7 +242,7 @@ class LogInspectorTest {
   }
 
   @Test
-  void refusesAFolderOfNoPeerAndLeavesItAlone() throws IOException {
+  void refusesAFolderWithoutPeerDataAndLeavesItUnchanged() throws IOException {
     folder = Files.createDirectory(temp.resolve("other"));
     StoreException refusal = assertThrows(StoreException.class, this::open);
     assertTrue(refusal.getMessage().contains("not a peer's data folder"), refusal.getMessage());

@@ -28,8 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random valid histories of a log, with kills in between. The records read after each kill must
- * fold to the same state as the whole history without any compaction.
+ * Writes random valid batches to a log, and simulates kills of the process in between. After each kill, replaying the stored records must give the same state as replaying the whole history without any compaction.
  */
 class RaftLogModelTest {
   private static final int KILLS = 12;
@@ -70,7 +69,7 @@ class RaftLogModelTest {
   private static final class History {
     final Random random;
     final List<LogRecord> all = new ArrayList<>();
-    final List<Long> terms = new ArrayList<>(); // of the entries after the mark
+    final List<Long> terms = new ArrayList<>(); // of the entries after the compaction point
     HardState state = new HardState(1, Optional.of(A));
     SnapshotMark mark = SnapshotMark.beginning(MEMBERS);
     int compactions;

@@ -158,7 +158,7 @@ class RaftLogStoreTest {
   }
 
   @Test
-  void dropsAllBatchesThatAMarkCovers() {
+  void dropsAllBatchesThatASnapshotCovers() {
     LogWriter writer = logs.open(GROUP, record -> {});
     append(writer, 1, vote(1, A), entries(1, 3, 1));
     append(writer, 2, compactedTo(3, 1), vote(1, A));
@@ -188,7 +188,7 @@ class RaftLogStoreTest {
   }
 
   @Test
-  void refusesAMissingFront() {
+  void refusesALogWhoseStartIsMissing() {
     LogWriter writer = logs.open(GROUP, record -> {});
     append(writer, 1, vote(1, A));
     append(writer, 2, entries(1, 2, 1));

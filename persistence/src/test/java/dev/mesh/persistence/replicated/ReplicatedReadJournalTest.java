@@ -181,7 +181,7 @@ class ReplicatedReadJournalTest {
         List.of(), all(journal.currentEventsBySlices("Other", 0, 1023, Offset.noOffset())));
   }
 
-  /** Identifies the events. A set, because the order between two groups can change. */
+  /** Returns the ids of the events as a set, because events of different groups can come in any order. */
   private static Set<String> ids(
       List<org.apache.pekko.persistence.query.typed.EventEnvelope<Notebook.Line>> events) {
     return events.stream()

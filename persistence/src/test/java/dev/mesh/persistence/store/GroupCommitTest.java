@@ -38,7 +38,7 @@ class GroupCommitTest {
   /** Does one write for each permit, and fails on demand. */
   private static final class Disk implements Engine {
     final Engine real;
-    final Semaphore permits = new Semaphore(1); // the store's first write: its format
+    final Semaphore permits = new Semaphore(1); // lets a new store write its format version
     final List<Boolean> syncs = new ArrayList<>();
     final AtomicInteger entered = new AtomicInteger();
     volatile boolean lacksSpace;
@@ -124,8 +124,7 @@ class GroupCommitTest {
       store.writeOn(Optional.of(tasks::add));
       CompletableFuture<Void> first = write(store, "a", Durability.SYNCED);
       CompletableFuture<Void> second = write(store, "b", Durability.SYNCED);
-      // The store's first turn may still be ending on its own thread, which then schedules this
-      // one.
+      // The store's thread may have to finish its first write before it schedules this task.
       await("one task for both writes").until(() -> tasks.size() == 1);
       long before = store.stats().syncs();
       disk.permits.release(1);
@@ -155,7 +154,7 @@ class GroupCommitTest {
     CompletableFuture<Void> left;
     try (Store store = open(settings())) {
       store.writeOn(
-          Optional.of(task -> {})); // as an event loop that ends with the task in its queue
+          Optional.of(task -> {})); // like an event loop that stops before it runs the task
       left = write(store, "a", Durability.SYNCED);
       disk.permits.release(1);
     }
@@ -163,7 +162,7 @@ class GroupCommitTest {
   }
 
   @Test
-  void doesNotSyncOrderedWritesAlone() {
+  void doesNotSyncIfAllWritesAreOnlyOrdered() {
     try (Store store = open(settings())) {
       long before = store.stats().syncs();
       disk.permits.release(1);
@@ -174,7 +173,7 @@ class GroupCommitTest {
   }
 
   @Test
-  void acceptsEveryWriteButRefusesNewWorkInTime() {
+  void acceptsEveryWriteButRefusesNewWorkBeforeTheQueueIsFull() {
     StoreSettings small = new StoreSettings(1 << 20, 1 << 20, 1 << 20, 4000);
     try (Store store = open(small)) {
       CompletableFuture<Void> first = occupy(store);
@@ -233,7 +232,7 @@ class GroupCommitTest {
       CompletableFuture<Void> failed = write(store, "a", Durability.SYNCED);
       String message = assertThrows(CompletionException.class, failed::join).getMessage();
       assertTrue(message.contains("Input/output error"), message);
-      disk.failBefore = false; // the store must not trust it again
+      disk.failBefore = false; // the store must not trust the disk again
       CompletableFuture<Void> later = write(store, "b", Durability.SYNCED);
       assertThrows(CompletionException.class, later::join);
       assertTrue(store.failure().isPresent());

@@ -86,7 +86,7 @@ class StoreOpeningTest {
   }
 
   @Test
-  void refusesAShortenedLogBeforeAnother() throws IOException {
+  void refusesATruncatedLogFileThatIsNotTheNewest() throws IOException {
     StoreSettings small = new StoreSettings(1 << 20, 64 << 10, 64 << 20, 64 << 20);
     Path folder;
     try (Store store = Store.open(temp.resolve("data"), small)) {

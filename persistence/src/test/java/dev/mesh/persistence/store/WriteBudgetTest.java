@@ -23,7 +23,7 @@ class WriteBudgetTest {
   }
 
   @Test
-  void admitsWritersInOrderAndNoMoreThanFit() {
+  void admitsWritersInOrderAndOnlyWhileBudgetIsLeft() {
     for (int writer = 1; writer <= 5; writer++) {
       writeOnceThereIsRoom(writer);
     }

@@ -20,14 +20,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A {@link DecisionTable} for participants that may lie. Each command comes with the participant
+ * A {@link DecisionTable} for participants that may lie: any client, and up to f replicas. Each command comes with the participant
  * that has signed it. Not thread-safe.
  *
  * <ul>
  *   <li>A participant casts only its own vote.
  *   <li>A decision's id is a digest of its proposer and its motion, so that no vote counts for
  *       another motion.
- *   <li>A motion with a type is carried out, so it must need the approval of f + 1 replicas.
+ *   <li>An approved motion with a type triggers an action, so the threshold of such a motion must require the approval of f + 1 replicas.
  *   <li>A decision expires, or counts as delivered, only when f + 1 replicas say so.
  *   <li>Each proposer has its own share of the table, and cannot open a dropped decision again.
  * </ul>
@@ -42,10 +42,9 @@ public final class ByzantineDecisionTable {
   private static final int MIN_COUNTED_BYTES = 2048;
 
   /**
-   * The facts about a decision that the table does not have.
+   * The data about a decision that the underlying {@link DecisionTable} does not store.
    *
-   * @param seconders the replicas that want to expire it while it is open, or have delivered it
-   *     afterwards
+   * @param seconders while the decision is open, the replicas that want to expire it; afterwards, the replicas that have delivered it
    */
   private record Kept(String id, String proposer, int bytes, SortedSet<String> seconders) {}
 

@@ -84,7 +84,7 @@ public record Decision(
     return Optional.of(new Refused(reason, message));
   }
 
-  /** Counts more votes. The first vote of each voter stays. */
+  /** Adds votes. Only the first vote of each voter counts. */
   Decision withVotes(Map<String, Boolean> more, long nowMillis) {
     Map<String, Boolean> all = new TreeMap<>(more);
     all.putAll(votes);
@@ -99,7 +99,7 @@ public record Decision(
         : counted.decided(Status.REJECTED, nowMillis);
   }
 
-  /** Returns the decision with an outcome, unless it has one. */
+  /** Returns the decision with the given outcome. An existing outcome is not replaced. */
   Decision decided(Status outcome, long nowMillis) {
     return isOpen()
         ? new Decision(

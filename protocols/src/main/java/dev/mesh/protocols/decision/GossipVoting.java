@@ -18,15 +18,13 @@ import java.util.function.UnaryOperator;
  * A pure state machine, not thread-safe.
  *
  * <p>Only one peer, the voter's <i>teller</i>, accepts a vote of that voter. So all peers count the
- * same vote for a voter, and a decision cannot be approved at one peer and rejected at another. A
- * peer that lacks votes at the end of the count finds the decision expired, although others may
- * have seen it decided.
+ * same vote for a voter, and a decision cannot be approved at one peer and rejected at another. A peer that has received too few votes when counting ends treats the decision as expired, although other peers may have reached an outcome.
  *
  * <p>After each input, the host stores {@link #takeUnsaved} on disk. Only then may it answer
  * callers, and spread the {@link #ownTallies}.
  */
 public final class GossipVoting {
-  /** The maximum number of tallies of all peers together: a quarter of the entries of gossip. */
+  /** The maximum number of tallies of all peers together: a quarter of the entries that gossip can hold. */
   static final int MAX_TALLIES = EntryLimits.DEFAULT.maxEntries() / 4;
 
   /** The longest note about a delivery. */
@@ -102,11 +100,11 @@ public final class GossipVoting {
     return Optional.of(find(id));
   }
 
-  /** Merges the tally of another peer, and accepts the votes that it forwards to this one. */
+  /** Merges the tally of another peer, and accepts the votes that the tally forwards to this peer as their teller. */
   public void receive(Tally other, long nowMillis) {
     Decision theirs = other.decision();
     if (!tallies.containsKey(theirs.id())) {
-      // If the count has ended without this peer, only a tally with an outcome is accepted.
+      // After counting has ended, an unknown decision is accepted only if it has an outcome.
       if (other.isObsolete(nowMillis) || (theirs.isOpen() && nowMillis >= other.closesAtMillis())) {
         return;
       }
@@ -130,7 +128,7 @@ public final class GossipVoting {
         id, decision -> decision.delivered(note.substring(0, Math.min(note.length(), MAX_NOTE))));
   }
 
-  /** Ends the counts whose time is over, and drops old decisions. */
+  /** Expires the open decisions whose counting period is over, and drops old decisions. */
   public void tick(long nowMillis) {
     for (Tally tally : List.copyOf(tallies.values())) {
       String id = tally.decision().id();

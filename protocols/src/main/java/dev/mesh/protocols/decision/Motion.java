@@ -29,7 +29,7 @@ public record Motion(
 
   /**
    * Returns whether these approvals meet the threshold. Their share is rounded to two decimals, so
-   * 2 of 3 meets 0.67. Only all voters together meet a threshold of 1.
+   * 2 of 3 meets 0.67. A threshold of 1 always requires all voters.
    */
   boolean isCarriedBy(long approvals) {
     return threshold == 1

@@ -15,12 +15,12 @@ import java.util.TreeMap;
  * others.
  *
  * @param tellers the peer through which each voter votes, in the order of the voters
- * @param closesAtMillis the end of the count: one spreading time after the deadline
+ * @param closesAtMillis when counting ends: the deadline plus the time that gossip needs to reach all peers (the spreading time)
  * @param forwarded votes that this peer has received and that other tellers have to accept
  */
 public record Tally(
     Decision decision, List<PeerId> tellers, long closesAtMillis, Map<String, Boolean> forwarded) {
-  /** How long a decision is kept after the end of its count. */
+  /** How long a decision is kept after counting has ended. */
   static final long RETENTION_MILLIS = 600_000;
 
   /**

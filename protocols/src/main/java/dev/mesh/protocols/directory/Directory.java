@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * replicates the directory, and every peer keeps a copy of it. Immutable.
  *
  * @param version the number of changes so far; 0 before the mesh is founded
- * @param slicedGroups the number of groups that share Pekko's slices: groups 1 to {@code
+ * @param slicedGroups the number of groups among which Pekko's slices (hash partitions of persistence ids) are divided: groups 1 to {@code
  *     slicedGroups}. It never changes after the mesh is founded
  * @param peers the registry. A majority in this mesh is a majority of these peers. If a group has a
  *     member that is not registered, that peer has lost its place and will be removed from the
@@ -78,7 +78,7 @@ public record Directory(
 
   /**
    * The zone of witnesses. A witness runs no tasks, holds replicas only where a majority needs it,
-   * and leads only until another peer can.
+   * and leads a group only until another peer can take over.
    */
   public static final String WITNESS_ZONE = "witness";
 
@@ -112,7 +112,7 @@ public record Directory(
 
   /**
    * Returns the directory after an operator has made the mesh forget lost peers. A group without
-   * any remaining voter keeps its old voters until group 0 restarts it, empty, on other peers.
+   * any remaining voter keeps its old voters until group 0 restarts the group without data on other peers.
    */
   public Directory afterLossOf(Collection<PeerId> forgotten) {
     SortedMap<PeerId, PeerEntry> left = new TreeMap<>(peers);

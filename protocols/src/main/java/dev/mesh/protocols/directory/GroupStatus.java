@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param role the replica's role in {@code term}
  * @param leader the leader that this replica knows, if any
  * @param followers all other members, if this replica leads; empty in statuses that a replica
- *     publishes by itself, because they are published often
+ *     publishes without being asked, because such statuses are frequent
  */
 public record GroupStatus(
     GroupId group,

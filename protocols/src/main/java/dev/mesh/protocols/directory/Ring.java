@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * A consistent-hash ring of peers (Karger et al. 1997). When a peer joins or leaves, only its own
  * keys move. Each peer has many virtual nodes, so that the peers own about equally many keys.
- * Copies of a key go to different zones if there are enough. Immutable.
+ * Copies of a key go to different zones if there are enough zones. Immutable.
  */
 public final class Ring {
   /** The number of virtual nodes of a peer. With 128, the shares differ by about a tenth. */

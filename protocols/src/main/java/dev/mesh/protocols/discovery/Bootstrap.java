@@ -93,7 +93,7 @@ public final class Bootstrap {
 
   private boolean meshStored;
 
-  /** Whether this peer has founded a mesh and lost its promise. It must never make another one. */
+  /** Whether this peer has founded a mesh and lost its promise. Such a peer must never make another promise. */
   private boolean hasLostPromise;
 
   /** The set that this peer would choose now. */
@@ -222,7 +222,7 @@ public final class Bootstrap {
         && latestOf(announcement.peer()).promise().isPresent();
   }
 
-  /** Goes as far as the known announcements allow. */
+  /** Takes the next step that the known announcements allow: joins a mesh, founds a mesh, or makes a promise. */
   private void advance() {
     if (mesh.isEmpty()) {
       heard.values().removeIf(last -> nowMillis - last.atMillis() > contactTimeoutMillis);
@@ -296,9 +296,7 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the set to found a mesh with: the lowest set that includes this peer and to which other
-   * peers have already promised themselves, or else the free peers (those without a promise) with
-   * the lowest ids. Empty if too few peers are free, if other peers are completing a set that
+   * Returns the set to found a mesh with. If other peers have already promised themselves to sets that include this peer, chooses the lowest of these sets. Otherwise chooses the free peers (those without a promise) with the lowest ids. Empty if too few peers are free, if other peers are completing a set that
    * excludes this peer, or if this peer has lost an earlier promise.
    */
   private Optional<FoundingSet> chooseCandidate() {

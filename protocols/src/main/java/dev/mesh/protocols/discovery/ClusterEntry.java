@@ -48,7 +48,7 @@ final class ClusterEntry {
   /** When this peer last tried to join or form a cluster. */
   private OptionalLong triedAtMillis = OptionalLong.empty();
 
-  /** When this peer first noticed a better cluster without it; empty while there is none. */
+  /** When this peer first noticed a better cluster to which it does not belong; empty while there is none. */
   private OptionalLong outdoneSinceMillis = OptionalLong.empty();
 
   private Optional<PeerId> vote = Optional.empty();
@@ -97,9 +97,7 @@ final class ClusterEntry {
   }
 
   /**
-   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits a
-   * sender whose last hello says that the sender's cluster excludes this peer: the member in the
-   * local view is then an earlier run of that sender.
+   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits another peer if, according to its last hello, this peer is not in its cluster. In that case, the local view still shows an earlier run of the other peer.
    */
   private List<PeerId> clusterMates() {
     Set<PeerId> mates = new HashSet<>(cluster.reachable());
@@ -141,8 +139,7 @@ final class ClusterEntry {
   }
 
   /**
-   * Replaces the actor system, because the one at {@code address} has removed this peer. A settled
-   * peer ignores this: the other system is on the losing side.
+   * Replaces the local actor system, because the system at {@code address} has removed this peer. A settled peer ignores the removal: the other system is on the losing side.
    */
   List<Effect> leaveAfterQuarantine(String address) {
     return mesh.isEmpty() || isSettled()
@@ -267,7 +264,7 @@ final class ClusterEntry {
   /**
    * Returns whether the {@code other} cluster is better than this peer's {@code own} one, which has
    * no majority. The cluster with more registered peers is better; if both have the same number,
-   * the lower {@link FoundingSet} is.
+   * the cluster that comes first in the order of {@link FoundingSet} is better.
    */
   private boolean outdoes(List<PeerId> other, List<PeerId> own) {
     if (other.isEmpty() || isMajority(other) || other.size() != own.size()) {

@@ -10,7 +10,7 @@ import java.util.Set;
 
 /**
  * Finds the other peers of the mesh and enters their cluster. A peer regularly sends a {@link
- * Hello} to its contacts and learns of more contacts from theirs. Seeds are the first contacts and
+ * Hello} to its contacts and learns of more contacts from their hellos. Seeds are the first contacts and
  * have no other role.
  *
  * <p>A peer is settled when it belongs to a mesh and is in a cluster with a majority of the
@@ -97,7 +97,7 @@ public final class Discovery {
      */
     record FollowGeneration(FoundedMesh mesh) implements Effect {}
 
-    /** Stop: the other peers have forgotten this one. */
+    /** Stop: an operator has made the mesh forget this peer (see {@link FoundedMesh}). */
     record ForgottenByMesh(String why) implements Effect {}
 
     /** Log that a peer was refused. Each message is logged once. */
@@ -262,9 +262,7 @@ public final class Discovery {
   }
 
   /**
-   * Decides between this peer's generation of the mesh and the sender's. A settled peer keeps its
-   * own. An unsettled peer forgets the same peers as the sender, or stops if the sender has
-   * forgotten it.
+   * Decides between this peer's generation of the mesh and the sender's. A settled peer keeps its generation (see {@link FoundedMesh}). An unsettled peer forgets the same peers as the sender, or stops if it is one of the forgotten peers.
    */
   private void compareGenerations(Hello hello) {
     FoundedMesh own = announcement.mesh().orElseThrow();

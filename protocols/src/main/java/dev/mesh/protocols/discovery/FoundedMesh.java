@@ -12,9 +12,9 @@ import java.util.TreeSet;
  * <p>If a majority of the peers is lost for good, an operator can make the remaining peers forget
  * the lost ones. The mesh then continues as a new generation with another id, and forgotten peers
  * are refused if they return. The set of forgotten peers identifies a generation. So an operator
- * can give the same command at two peers, or twice, and gets one generation.
+ * can give the same command at two peers, or twice, and the result is the same generation.
  *
- * @param id {@link MeshId#of} the founders and the forgotten peers
+ * @param id computed by {@link MeshId#of} from the founders and the forgotten peers
  * @param forgotten the peers that this or an earlier generation has forgotten; sorted, without
  *     duplicates
  */

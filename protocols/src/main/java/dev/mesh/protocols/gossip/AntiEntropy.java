@@ -22,7 +22,7 @@ import java.util.Set;
  *   <li>One peer sends the hashes of its two trees ({@link Summary}).
  *   <li>Where the hashes differ, the peers answer each other with the hashes of the level below
  *       ({@link Branches}) until few items are left.
- *   <li>Then one lists the versions of its items ({@link Buckets}). The other sends the items of
+ *   <li>Then one peer lists the versions of its items ({@link Buckets}). The other sends the items of
  *       which it has a newer version ({@link Updates}), and asks for those of which it has an older
  *       version or none ({@link Request}).
  * </ol>
@@ -108,7 +108,7 @@ final class AntiEntropy {
     return answers;
   }
 
-  /** Returns whether these are the facts about this peer, which no other peer knows better. */
+  /** Returns whether the item holds this peer's own facts, for which this peer is the authority. */
   private boolean isOwnFacts(GossipTree tree, String name) {
     return tree == GossipTree.PEERS && name.equals(self.value());
   }

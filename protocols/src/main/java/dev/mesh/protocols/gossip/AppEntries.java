@@ -20,9 +20,7 @@ import java.util.TreeSet;
  *
  * <ol>
  *   <li>A <b>tombstone</b> spreads like any other entry for {@link EntryLimits#tombstoneMillis}.
- *   <li>Then it becomes a <b>grave</b>. It leaves the hash tree, at all peers at about the same
- *       time. A peer sends a grave only to peers that still send the deleted entry. It forgets the
- *       grave once all registered peers have been reachable for {@code tombstoneMillis} without a
+ *   <li>Then the tombstone becomes a <b>grave</b>: a record of the deletion that is kept outside the hash tree. This happens at all peers at about the same time. A peer sends a grave only to peers that still send the deleted entry. The peer forgets the grave once all registered peers have been reachable for {@code tombstoneMillis} without a
  *       break, because by then all of them have compared their states.
  * </ol>
  *

@@ -136,7 +136,7 @@ public final class Gossip {
   }
 
   /**
-   * Creates a core that starts with a given state, for example with that of its predecessor.
+   * Creates an instance that starts with a given state, for example the state of the instance that it replaces.
    *
    * @param facts from {@link #peers}
    * @param entries from {@link #entries}
@@ -333,7 +333,7 @@ public final class Gossip {
     firstFault.ifPresent(why -> effects.add(new Effect.MessageRefused(from, why)));
   }
 
-  /** Makes sure that the next version of this peer's facts is newer than one that others hold. */
+  /** Makes sure that the next version of this peer's facts is newer than {@code heldByOthers}. */
   private void catchUpWith(Version heldByOthers) {
     if (ownFacts.catchUpWith(heldByOthers)) {
       publishIfDue();

@@ -61,7 +61,7 @@ public sealed interface Heartbeat {
     }
   }
 
-  /** Asks another observer whether {@code suspect} is silent for it too. */
+  /** Asks another observer whether it also finds {@code suspect} silent. */
   record AskConfirmation(
       PeerId from, Incarnation incarnation, PeerId suspect, Incarnation suspectIncarnation)
       implements Heartbeat {}
@@ -69,7 +69,7 @@ public sealed interface Heartbeat {
   /**
    * Answers {@link AskConfirmation}.
    *
-   * @param silent whether the suspect is silent for the sender
+   * @param silent whether the sender finds the suspect silent
    */
   record Confirmation(
       PeerId from,

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** Finds messages that no correct peer sends. */
 final class HeartbeatRules {
-  /** No peer can refute more accusations than this in one life. */
+  /** No peer can refute more accusations than this between two restarts. */
   static final long MAX_REFUTATIONS = 1L << 40;
 
   private HeartbeatRules() {}

@@ -6,8 +6,8 @@ import java.util.Set;
 /**
  * A peer's own report of the peers that it does not hear, and whether it may write.
  *
- * @param life the life of the reporting peer
- * @param number counts the peer's reports in this life; the latest one counts
+ * @param life the {@link Incarnation#life} of the reporting peer
+ * @param number the sequence number of the report within that life; the latest report wins
  * @param unheard at most {@value #MAX_UNHEARD}
  */
 public record LinkReport(

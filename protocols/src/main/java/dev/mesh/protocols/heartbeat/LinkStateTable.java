@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * of the same cut links. A report is sent until all peers should have it, and for as long as it
  * names a cut link.
  *
- * <p>The table is empty in a mesh that is too large for all peers to observe all.
+ * <p>The table is empty in a mesh that is too large for all peers to observe each other.
  */
 final class LinkStateTable {
   private final PeerId self;
@@ -36,7 +36,7 @@ final class LinkStateTable {
     this.life = life;
   }
 
-  /** Forgets all peers that are not in {@code newRings}; in a large mesh, all peers. */
+  /** Forgets all peers that are not in {@code newRings}. In a large mesh, clears the whole table. */
   void updatePeers(ObserverRings newRings, int newRetransmissions) {
     rings = newRings.isFullMesh() ? newRings : ObserverRings.NONE;
     retransmissions = newRetransmissions;
@@ -44,7 +44,7 @@ final class LinkStateTable {
     timesSent.keySet().retainAll(latest.keySet());
   }
 
-  /** Updates whether this peer may write. The next own report tells the others. */
+  /** Updates whether this peer may write. This peer's next report tells the others. */
   void updateWritable(boolean latestVerdict) {
     writable = latestVerdict;
   }
@@ -68,7 +68,7 @@ final class LinkStateTable {
     PeerId peer = report.peer();
     LinkReport known = latest.get(peer);
     if (peer.equals(self) && known != null && report.overrides(known) && report.life() == life) {
-      // An earlier detector in this life sent the report, so continue numbering after it.
+      // An earlier detector of this process sent the report, so continue numbering after it.
       put(new LinkReport(self, life, report.number() + 1, known.unheard(), known.writable()));
       return;
     }
@@ -112,7 +112,7 @@ final class LinkStateTable {
     return unheard;
   }
 
-  /** Returns the peers that may write, as they say themselves. */
+  /** Returns the peers that report themselves as writable. */
   Set<PeerId> writable() {
     return latest.values().stream()
         .filter(LinkReport::writable)

@@ -45,7 +45,7 @@ final class ObservedPeer {
   }
 
   /**
-   * Counts the link as cut until the next message, because the peer or its observer has started.
+   * Treats the link as cut until the next message arrives. Used when the peer or its observer has just started.
    */
   void awaitFirstMessage() {
     messageAt = Long.MIN_VALUE / 2;

@@ -57,7 +57,7 @@ final class ObservedPeers {
     return peers.values().stream().filter(peer -> peer.wasAliveSince(sinceNanos)).count();
   }
 
-  /** Returns how many of the peers that match owe an answer to a ping. */
+  /** Counts the peers that satisfy {@code matches} and have not answered the latest ping. */
   long countOwing(Predicate<PeerId> matches) {
     return peers.keySet().stream()
         .filter(peer -> peers.get(peer).owesAnswer() && matches.test(peer))

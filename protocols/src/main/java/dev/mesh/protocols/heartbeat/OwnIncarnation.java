@@ -19,7 +19,7 @@ final class OwnIncarnation {
     return current;
   }
 
-  /** Returns whether the update accuses this peer in its present life. */
+  /** Returns whether the update accuses this peer in its present life (the current run of its process). */
   boolean isAccusedBy(HealthUpdate update) {
     return update.health() != Health.UP && update.incarnation().life() == current.life();
   }
@@ -34,8 +34,7 @@ final class OwnIncarnation {
   }
 
   /**
-   * Returns what the detector declares after an accusation. The first news that this peer was
-   * declared failed counts even if the peer has refuted the suspicion before.
+   * Returns what the detector declares after an accusation. When this peer first learns that it was declared failed, the result is {@code Condemned}, even if the peer has already refuted the suspicion.
    */
   Optional<Effect> effectOf(HealthUpdate accusation, boolean isRefutedNow) {
     if (isFirstNewsOfFailure(accusation)) {

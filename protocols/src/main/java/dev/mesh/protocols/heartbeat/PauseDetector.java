@@ -56,7 +56,7 @@ final class PauseDetector {
     }
   }
 
-  /** Returns whether a majority has answered since the last pause, or there was none. */
+  /** Returns whether a majority has answered since the last pause, or there has been no pause. */
   boolean hasRecovered() {
     return pauseEndedAt.isEmpty();
   }

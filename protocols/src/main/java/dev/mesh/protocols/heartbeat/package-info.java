@@ -1,9 +1,9 @@
 /**
- * Failure detection after SWIM: peers ping each other, suspect silent ones, and declare a peer
+ * Failure detection based on SWIM: peers ping each other, suspect silent ones, and declare a peer
  * failed when a majority of its observers agrees. Begin with {@link
- * dev.mesh.protocols.heartbeat.FailureDetector}, whose head says which class holds which rule.
+ * dev.mesh.protocols.heartbeat.FailureDetector}, whose Javadoc says which class holds which rule.
  *
  * <p>The tests hold transcripts that can be read as examples. {@link
- * dev.mesh.protocols.simulation.DetectionSimulation} runs detectors by the thousand.
+ * dev.mesh.protocols.simulation.DetectionSimulation} simulates thousands of detectors.
  */
 package dev.mesh.protocols.heartbeat;

@@ -68,7 +68,7 @@ final class Lock {
     holders.removeIf(isRemoved);
   }
 
-  /** Grants the free permits to those who wait, and returns the granted claims. */
+  /** Grants the free permits to the waiting claims, and returns the granted claims. */
   List<Claim> grantNext(LongSupplier tokens) {
     List<Claim> granted = new ArrayList<>(0);
     while (!waiting.isEmpty() && waiting.get(0).permits() <= free()) {

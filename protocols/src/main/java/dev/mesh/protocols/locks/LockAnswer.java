@@ -18,7 +18,7 @@ public record LockAnswer(Outcome outcome, long token, String why) {
     GRANTED,
     /** The request waits in line. */
     WAITING,
-    /** The request has no claim to the lock: others hold it, or the request was taken back. */
+    /** The request is neither granted nor waiting: others hold the lock, or the request was withdrawn. */
     HELD,
     /** There is no such session: it has ended, and what it held is released. */
     NO_SESSION,

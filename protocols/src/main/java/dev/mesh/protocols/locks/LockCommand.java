@@ -6,8 +6,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * A change of the {@link LockTable}. Every command can be repeated safely, because its first
- * outcome may be unknown.
+ * A change of the {@link LockTable}. Every command can be repeated safely, so a caller can retry when the outcome is unknown.
  */
 public sealed interface LockCommand {
   /** Returns the id of the session that the command is about. */
@@ -29,7 +28,7 @@ public sealed interface LockCommand {
   /**
    * Ends a session, unless it was renewed meanwhile.
    *
-   * @param renewals the number of renewals after which the session was silent
+   * @param renewals the session's renewal count at the time when the session was found overdue
    */
   record Expire(String session, long renewals) implements LockCommand {}
 

@@ -41,8 +41,7 @@ public final class LockTable {
     final Set<String> locks = new TreeSet<>();
 
     /**
-     * The latest requests that have ended, oldest first. A repeated request may arrive after its
-     * end, and must not get the lock again: nobody would release it.
+     * The latest requests that have ended, oldest first. A duplicate may arrive after the request has ended, and must not get the lock again: nobody would release it.
      */
     final Deque<Long> ended = new ArrayDeque<>(0);
 

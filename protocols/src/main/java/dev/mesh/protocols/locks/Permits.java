@@ -1,8 +1,7 @@
 package dev.mesh.protocols.locks;
 
 /**
- * The share of a lock that a client asks for. An exclusive lock takes all permits, a shared one
- * takes one of them, and so does a semaphore.
+ * The share of a lock that a client asks for. An exclusive lock takes all permits, while a shared lock or a semaphore takes one permit.
  *
  * @param all the number of permits that the lock has; the same for all of its clients
  */

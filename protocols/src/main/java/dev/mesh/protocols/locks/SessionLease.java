@@ -2,19 +2,17 @@ package dev.mesh.protocols.locks;
 
 /**
  * Tells the owner of a session whether the session is guaranteed to be alive. The mesh ends a
- * session when it has received no renewal for the time-out. The owner counts from the moment at
- * which it sent the last renewal that was acknowledged, and stops a tenth of the time-out earlier,
- * because clocks do not run at the same speed. So no other client can get the owner's locks while
+ * session when it has received no renewal for the time-out. The lease starts when the owner sent the last acknowledged renewal. It lasts only nine tenths of the time-out, because clocks do not run at the same speed. So no other client can get the owner's locks while
  * {@link #isValid}. Thread-safe.
  */
 public final class SessionLease {
-  /** The margin for clocks that run at different speeds, as a part of the time-out. */
+  /** The time-out divided by this number is the safety margin for clock drift. */
   private static final int MARGIN = 10;
 
   private static final int RENEWALS = 6;
 
   /**
-   * A moment by both clocks of a machine. While the machine sleeps, only the wall clock goes on.
+   * A reading of both the monotonic clock and the wall clock. While the machine sleeps, only the wall clock advances.
    */
   public record Moment(long monotonicMillis, long wallMillis) {
     long millisUntil(Moment later) {

@@ -73,7 +73,7 @@ final class ActiveView {
   }
 
   /**
-   * Returns whether no neighbour is between this peer and {@code other} on one side of the ring.
+   * Returns whether position {@code other} is adjacent to this peer on the ring: in at least one direction, no neighbour lies between them.
    */
   boolean isNextTo(long other) {
     return isNextAhead(other) || isNextBehind(other);

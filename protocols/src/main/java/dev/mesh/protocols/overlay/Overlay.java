@@ -39,7 +39,7 @@ import java.util.Set;
  * <p>Used by one thread at a time. Its memory and the messages of a round are bounded.
  */
 public final class Overlay {
-  /** A peer that declined is not asked again for one to two times this number of rounds. */
+  /** A peer that declined is not asked again for at least this many rounds, and at most twice as many. */
   private static final int BACKOFF_ROUNDS = 3;
 
   /** The inputs of the overlay. */
@@ -68,7 +68,7 @@ public final class Overlay {
     }
   }
 
-  /** The messages that the caller has to send, and news for it. */
+  /** The messages that the caller has to send, and events that are reported to the caller. */
   public sealed interface Effect {
     record Send(Candidate to, OverlayMessage message) implements Effect {}
 
@@ -134,9 +134,9 @@ public final class Overlay {
   }
 
   /**
-   * Checks what must always be true.
+   * Checks the invariants.
    *
-   * @throws IllegalStateException if it is not
+   * @throws IllegalStateException if an invariant is broken
    */
   public void checkInvariants() {
     require(neighbours.size() <= settings.maxNeighbours(), "too many neighbours");
@@ -203,7 +203,7 @@ public final class Overlay {
   }
 
   /**
-   * Exchanges sightings with a random peer and a ring neighbour in turn. The random exchange mixes
+   * Exchanges sightings (recently seen peers), alternately with a random peer and with a ring neighbour. The random exchange mixes
    * the candidates of all peers. The exchange with the neighbour helps both peers to find their
    * places on the ring.
    */

@@ -6,15 +6,15 @@ import dev.mesh.protocols.overlay.OverlayMessage.Sighting;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Selects the sightings that one message passes on. */
+/** Selects the sightings (recently seen peers) that one message passes on. */
 final class Sightings {
   private Sightings() {}
 
   private record Placed(Sighting sighting, long distance) {}
 
   /**
-   * Returns at most {@code count} sightings of other peers than the receiver. Half of them are the
-   * nearest to the receiver on the ring, so that it finds its place there. The others are random.
+   * Returns at most {@code count} sightings of peers other than the receiver. Half of them are the
+   * nearest to the receiver on the ring, so that the receiver finds its ring neighbours. The others are random.
    */
   static List<Sighting> select(
       List<Sighting> all, PeerId receiver, int count, RandomSource random) {

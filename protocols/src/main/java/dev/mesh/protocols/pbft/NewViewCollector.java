@@ -44,7 +44,7 @@ final class NewViewCollector {
   }
 
   /**
-   * Returns 2f + 1 complete VIEW-CHANGEs for the current view, if there are so many. Asks for
+   * Returns 2f + 1 complete VIEW-CHANGEs for the current view, or empty if there are fewer. Asks for
    * missing batches.
    */
   Optional<List<ViewChange>> quorum() {

@@ -12,12 +12,11 @@ import java.util.Optional;
 
 /** The three phases that give a batch its sequence number within a view (§4.2). */
 final class NormalCase {
-  /** The most batches that are proposed and not yet committed. */
+  /** The maximum number of batches that are proposed and not yet committed. */
   static final int PIPELINE = 4;
 
   /**
-   * Each batch costs signatures and syncs. So while one is under way, the next waits for this many
-   * requests.
+   * Each batch costs signatures and syncs. So while a batch is uncommitted, the next batch is proposed only when this many requests are waiting.
    */
   static final int MIN_PIPELINED_REQUESTS = 32;
 
@@ -30,7 +29,7 @@ final class NormalCase {
   /**
    * Proposes the waiting requests, if this replica is the primary.
    *
-   * @param fillUpTo without requests, null requests are proposed up to this number
+   * @param fillUpTo the sequence number up to which null requests (empty batches) are proposed if no requests are waiting
    */
   void proposeWaiting(long fillUpTo) {
     if (!state.isPrimary() || !state.isActive || !state.mayVote) {
@@ -59,8 +58,7 @@ final class NormalCase {
   }
 
   /**
-   * Accepts the first PRE-PREPARE for a number in the current view, unless the NEW-VIEW prescribes
-   * another.
+   * Accepts the first PRE-PREPARE for a sequence number in the current view, unless the NEW-VIEW prescribes a different batch.
    */
   void onPrePrepare(PrePrepare prePrepare) {
     Vote vote = prePrepare.vote();
@@ -96,8 +94,7 @@ final class NormalCase {
   }
 
   /**
-   * Sends the accepted PRE-PREPARE to a replica that votes for another batch. That replica then has
-   * both as proof.
+   * Sends the accepted PRE-PREPARE to a replica that votes for another batch. That replica then has two conflicting PRE-PREPAREs, which prove that the primary is faulty.
    */
   private void exposePrimary(Slot slot, SignedVote other) {
     slot.accepted
@@ -161,7 +158,7 @@ final class NormalCase {
   }
 
   /**
-   * Votes once in each phase. This replica, too, counts the vote only when the disk has its reason.
+   * Votes once in each phase. The vote is sent, and counted locally, only when the PRE-PREPARE or prepared certificate that justifies it is on disk.
    */
   private void cast(Slot slot, Vote vote) {
     if (!slot.ownVotes.containsKey(vote.phase())) {

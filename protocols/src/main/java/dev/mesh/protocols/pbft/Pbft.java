@@ -35,11 +35,11 @@ import java.util.OptionalLong;
  *   <li>Signatures and certificates: {@link Verifier}, which the host calls first.
  *   <li>Pre-prepare, prepare and commit: {@link NormalCase}. Batches and fairness: {@link
  *       RequestPool}.
- *   <li>Execution once: {@link ClientTable}.
+ *   <li>Executing each request only once: {@link ClientTable}.
  *   <li>Checkpoints and watermarks: {@link Checkpoints}, with {@link StateTransfer}.
  *   <li>Timers and the change of the primary: {@link ViewChanges}. The batches that a new view must
  *       keep: {@link NewView#carriedOver}.
- *   <li>Votes are on disk before they leave: {@link DurableOutbox}. A lost disk: {@link Amnesia}.
+ *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. A lost disk: {@link Amnesia}.
  *   <li>Lost messages, and replicas that lag: {@link Retransmission}.
  * </ul>
  */
@@ -48,7 +48,7 @@ public final class Pbft {
   public static final int TIMEOUT_TICKS = 10;
 
   /**
-   * Null requests help a recovering replica. A liar can ask for them, too, so they are rationed.
+   * Limits the null requests (empty batches) that advance the log to the checkpoint for which a recovering replica waits. The limit is needed because a faulty replica can pretend to be recovering.
    */
   static final int NULL_REQUESTS_PER_TICK = 8;
 
@@ -81,7 +81,7 @@ public final class Pbft {
    * Starts from the records on disk, at the stable checkpoint. The later batches are committed
    * again by retransmission. Must be the first input.
    *
-   * @param lostDiskNonce a new random number if the replica's key may have voted with another disk
+   * @param lostDiskNonce a new random number if the replica may have voted before and then lost its disk; otherwise empty
    */
   public List<PbftEffect> start(Collection<DiskRecord> disk, OptionalLong lostDiskNonce) {
     lostDiskNonce.ifPresent(nonce -> amnesia = Optional.of(new Amnesia(state, nonce)));

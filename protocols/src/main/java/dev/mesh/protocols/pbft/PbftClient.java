@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 
 /**
  * A client of a pBFT group (§4.1). It signs each request and sends it to the primary. Without an
- * answer, it sends the request to all replicas. It believes f + 1 matching replies. Not
+ * answer, it sends the request to all replicas. It accepts an answer once f + 1 replies match. Not
  * thread-safe.
  *
  * @param <C> the host's handle for a call
@@ -69,7 +69,7 @@ public final class PbftClient<C> {
     return pending.isEmpty();
   }
 
-  /** Begins a call. There must be a free lane. */
+  /** Begins a call. There must be a free lane; each lane carries one request at a time. */
   public PbftEffect.Send propose(Bytes command, C call) {
     int lane = busyLanes.nextClearBit(0);
     busyLanes.set(lane);

@@ -16,6 +16,6 @@ public sealed interface PbftEffect {
    */
   record Persist(long number, List<DiskRecord> records) implements PbftEffect {}
 
-  /** Keeps a proof that a replica is faulty. Asked at most once for each replica. */
+  /** Keeps a proof that a replica is faulty. Emitted at most once for each replica. */
   record Accuse(Equivocation proof) implements PbftEffect {}
 }

@@ -10,7 +10,7 @@ import java.util.Set;
 /**
  * A group as one of its replicas sees it.
  *
- * @param reports the reports of this replica and of those that it has heard lately
+ * @param reports the reports of this replica and of the replicas that it has recently heard from
  */
 public record PbftStatus(ReplicaSet group, StatusReport own, Map<PeerId, StatusReport> reports) {
   /** Returns the primary; empty during a view change. */

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The requests that wait for execution, at most one for each lane. Each client has its own timer
+ * The requests that wait for execution, at most one for each {@link Lane}. Each client has its own timer
  * and its own turn in a batch, so that no client's requests can hide or delay those of another.
  */
 final class RequestPool {
@@ -31,8 +31,7 @@ final class RequestPool {
   }
 
   /**
-   * A client, and the participant from which its request came. A backup forwards only the request
-   * that it times.
+   * A client, and the participant from which its request came. A backup forwards only the oldest request of each client, for which its timer runs.
    */
   private record Source(PeerId client, PeerId sender) {}
 
@@ -42,8 +41,7 @@ final class RequestPool {
   private final Set<Lane> unproposed = new HashSet<>();
 
   /**
-   * The order of proposing: the first source has the next turn. Lanes that are no longer unproposed
-   * are skipped.
+   * The order of proposing: the first source has the next turn. Lanes that have left {@link #unproposed} are skipped.
    */
   private final Map<Source, Set<Lane>> turns = new LinkedHashMap<>();
 
@@ -68,7 +66,7 @@ final class RequestPool {
   }
 
   /**
-   * Notes that a lane was served. The client's timer starts again only if this lane has waited
+   * Notes that a request of a lane was executed. The client's timer starts again only if this lane has waited
    * longest.
    */
   void onExecuted(Lane lane, long number) {
@@ -125,7 +123,7 @@ final class RequestPool {
     all().forEach(request -> enqueue(request.lane().client(), request.lane()));
   }
 
-  /** Advances the timers, and returns the ticks of the one that has run longest. */
+  /** Advances the timers, and returns the longest waiting time of any client, in ticks. */
   int tick() {
     backlogs.values().forEach(backlog -> backlog.waitedTicks++);
     return backlogs.values().stream().mapToInt(backlog -> backlog.waitedTicks).max().orElse(0);

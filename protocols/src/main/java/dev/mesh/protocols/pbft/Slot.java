@@ -17,13 +17,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A replica's knowledge of one sequence number. It holds one vote for each replica and phase, of
- * the latest view.
+ * A replica's knowledge of one sequence number. For each replica and phase, it holds the vote with the latest view.
  */
 final class Slot {
   Optional<PrePrepare> accepted = Optional.empty();
 
-  /** The prepared certificate of the latest view in which this replica got one. */
+  /** This replica's prepared certificate with the highest view. */
   Optional<CertifiedBatch> prepared = Optional.empty();
 
   Optional<CertifiedBatch> committed = Optional.empty();
@@ -53,7 +52,7 @@ final class Slot {
   }
 
   /**
-   * Adds a vote, unless its signer has voted in this view or a later one. Returns that vote then.
+   * Adds a vote, unless its signer has voted in this view or a later one. In that case, returns the signer's existing vote.
    */
   Optional<SignedVote> add(SignedVote signed) {
     Map<PeerId, SignedVote> bySigner =
@@ -66,7 +65,7 @@ final class Slot {
     return Optional.empty();
   }
 
-  /** Returns up to {@code max} signatures for a vote, each from another replica. */
+  /** Returns up to {@code max} signatures for a vote, each from a different replica. */
   List<SignedVote> matching(Vote vote, int max) {
     List<SignedVote> found = new ArrayList<>();
     for (SignedVote signed : votes.getOrDefault(vote.phase(), Map.of()).values()) {

@@ -13,8 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Fetches the state of the stable checkpoint. Each tick asks another replica, so a silent, slow or
- * lying one costs little. If a later checkpoint becomes stable meanwhile, the unchanged chunks are
+ * Fetches the state of the stable checkpoint. A different replica is asked at each tick, so a silent, slow or lying replica causes little delay. If a later checkpoint becomes stable meanwhile, the unchanged chunks are
  * not fetched again.
  */
 final class StateTransfer {
@@ -30,7 +29,7 @@ final class StateTransfer {
     this.state = state;
   }
 
-  /** Asks for the manifest of the stable checkpoint. */
+  /** Asks for the manifest (the list of chunk digests) of the stable checkpoint. */
   void start() {
     missing.clear();
     asked.clear();
@@ -58,7 +57,7 @@ final class StateTransfer {
   }
 
   /**
-   * Takes a chunk if the stable checkpoint has its digest. Returns the state once it is complete.
+   * Accepts a chunk if its digest belongs to the stable checkpoint. Returns the state once it is complete.
    */
   Optional<Bytes> onChunk(PeerId from, Chunk chunk) {
     if (!missing.remove(chunk.digest())) {

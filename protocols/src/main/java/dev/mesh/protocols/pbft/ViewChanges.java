@@ -18,8 +18,7 @@ import java.util.Optional;
  * Replaces the primary (§4.4 and §4.5.2).
  *
  * <p>Unlike in the paper, a replica whose timer expires only says that it wants the next view, and
- * keeps voting. It leaves its view when 2f + 1 replicas want that. So a replica that times out
- * alone is not lost to the group (Bravo, Chockler and Gotsman, Liveness and Latency of Byzantine
+ * keeps voting. The replica leaves its view when 2f + 1 replicas want a later view. So a replica that times out alone still takes part in the group (Bravo, Chockler and Gotsman, Liveness and Latency of Byzantine
  * State-Machine Replication, 2022).
  */
 final class ViewChanges {
@@ -47,8 +46,7 @@ final class ViewChanges {
   }
 
   /**
-   * Advances the timer, which runs for the oldest request or for the NEW-VIEW, and doubles with
-   * each view. It pauses during a state transfer, because that state may include the requests.
+   * Advances the timer that measures the wait for the oldest request or for the NEW-VIEW. The time-out doubles with each view. The timer pauses during a state transfer, because the waiting requests may already be executed in the fetched state.
    */
   void onTick() {
     int waitedTicks = 0;
@@ -93,7 +91,7 @@ final class ViewChanges {
     }
   }
 
-  /** Returns the highest view that this many other replicas want to reach. */
+  /** Returns the highest view that at least {@code count} other replicas want to reach. */
   private long wantedBy(int count) {
     return wantedByOthers.values().stream()
         .sorted(Comparator.reverseOrder())
@@ -189,7 +187,7 @@ final class ViewChanges {
     }
   }
 
-  /** Helps a replica for which the current view has not begun. */
+  /** Sends a replica what it needs to begin the current view: the NEW-VIEW, or this replica's VIEW-CHANGE if the receiver is the new primary. */
   void resendTo(PeerId replica) {
     if (newView.isPresent()) {
       state.outbox.send(replica, newView.get());

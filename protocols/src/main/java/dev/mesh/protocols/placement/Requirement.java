@@ -11,7 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The requirements of a task on the peer that runs it.
+ * The requirements that a peer must meet to run a task.
  *
  * @param kind the kind of the task, for which the peer must have a handler
  * @param capabilities the required capabilities, of which the peer must offer at least the share

@@ -146,7 +146,7 @@ public final class ClientSessions {
     changed.add(id);
   }
 
-  // A session as a row of the machine's store.
+  // Persistence: each session is one row in the state machine's store.
 
   /** Returns the rows that have changed since the last call; a closed session has an empty row. */
   public Map<String, Optional<Bytes>> changes() {

@@ -35,7 +35,7 @@ final class Election {
 
   /**
    * Starts the election timer after a start of the process. With lease reads, the replica waits as
-   * if it had just heard from a leader: it may have done so before a crash, and the leader's lease
+   * if it had just heard from a leader: it may really have heard from a leader just before a crash, and the leader's lease
    * relies on this wait.
    */
   void start() {
@@ -181,7 +181,7 @@ final class Election {
 
   /**
    * Answers a vote request. The request's term is never later than this replica's term, because
-   * {@link ServerRules#receive} has entered a later term before.
+   * {@link ServerRules#receive} has already adopted any later term.
    */
   void voteRequested(PeerId from, Message.VoteRequest request) {
     boolean granted =

@@ -24,7 +24,7 @@ final class IdleHeartbeats {
     this.transfer = transfer;
   }
 
-  /** Answers a short heartbeat, and restarts the election timer. */
+  /** Answers a {@link Message.ShortHeartbeat}, and restarts the election timer. */
   Optional<List<Effect>> follow(Input input) {
     boolean isUsual =
         input instanceof Input.Receive it

@@ -285,7 +285,7 @@ final class LeaderState {
 
   /**
    * Returns whether a majority has answered since the last call (check quorum, thesis §6.2). Stops
-   * sending snapshots to followers that have not.
+   * sending snapshots to followers that have not answered.
    */
   boolean hasHeardMajority() {
     int heard = ownVote();

@@ -9,7 +9,7 @@ import java.util.OptionalLong;
  * for it.
  *
  * <p>Invariants: {@code match < next}; messages are in flight only in {@link Mode#REPLICATING},
- * ordered by their last index, and all after {@code match}.
+ * ordered by their last index, and all of these indexes are greater than {@code match}.
  */
 final class Progress {
   /** How the leader replicates to the follower. */
@@ -28,8 +28,7 @@ final class Progress {
   }
 
   /**
-   * If more short heartbeats than this are unanswered, the leader sends a full heartbeat. An answer
-   * may wait for the next heartbeat in the other direction.
+   * If more short heartbeats than this are unanswered, the leader sends a full heartbeat. One missing answer is normal, because an answer may be delayed to travel with the next heartbeat in the other direction.
    */
   private static final int MAX_SHORT_UNANSWERED = 1;
 
@@ -164,8 +163,7 @@ final class Progress {
   /**
    * Records that a full heartbeat was sent.
    *
-   * @param commitIndex the commit index that the follower learns from it, which is at most the
-   *     entry that the heartbeat names
+   * @param commitIndex the commit index that the follower learns from the heartbeat; at most the heartbeat's {@code prevIndex}
    */
   void sentHeartbeat(long round, long commitIndex) {
     heartbeatRound = round;

@@ -19,7 +19,7 @@ import java.util.Optional;
  *
  * <ul>
  *   <li><b>The commit rule</b>: {@link Commitment#advanceByCounting}. An entry is committed when a
- *       majority of the voters has it on disk and it is of the leader's own term.
+ *       majority of the voters has it on disk and the entry is from the leader's current term.
  *   <li><b>Who may vote</b>: {@link Membership} says which replicas are voters; {@link
  *       Election#voteRequested} decides whether a candidate gets a vote, and {@link
  *       Election#mayCampaign} whether this replica may stand for election.

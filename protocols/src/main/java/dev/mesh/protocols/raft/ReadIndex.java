@@ -8,13 +8,11 @@ import java.util.Optional;
 
 /**
  * Linearizable reads without a log entry (thesis §6.4). The leader notes its commit index and
- * starts a round of heartbeats. Once a majority has answered, it knows that it was still the
- * leader, and answers the read. Reads that arrive during a round share the next one.
+ * starts a round of heartbeats. Once a majority has answered, the leader knows that it had not been replaced, and answers the read. Reads that arrive during a round share the next round.
  *
  * <p>With lease reads (thesis §6.4.1), an answered round also gives the leader a lease: the
  * majority elects nobody else until the minimum election timeout has passed since the round began
- * (thesis §4.2.3). Until then, less a margin, the leader answers reads at once. Each read brings
- * the time of the host's clock. A lease starts at the last clock reading before its round, so it
+ * (thesis §4.2.3). The lease ends a safety margin before that time. While the lease lasts, the leader answers reads at once. Each read carries the time of the host's clock. A lease starts at the last clock reading before its round, so it
  * never ends too late. A leader that asks another peer to campaign (thesis §3.10) has no lease for
  * the rest of its term.
  */
@@ -54,7 +52,7 @@ final class ReadIndex {
     }
   }
 
-  /** Answers reads whose round is complete, and starts a round for those that wait. */
+  /** Answers reads whose round is complete, and starts a round for the reads that still wait. */
   void flush() {
     answer();
     if (asked.isEmpty() && !waiting.isEmpty() && commitment.isOfTerm(state.term())) {

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  *       with every majority after it.
  *   <li>A change starts only when the previous one is committed.
  *   <li>A change starts only when an entry of the leader's own term is committed. Otherwise two
- *       leaders could change the same old membership into two that share no voter (Ongaro, "bug in
+ *       leaders could change the same old membership into two memberships whose majorities share no voter (Ongaro, "bug in
  *       single-server membership changes", raft-dev 2015).
  *   <li>Only a learner that has caught up becomes a voter.
  * </ul>
@@ -64,7 +64,7 @@ final class Reconfiguration {
 
   /**
    * Demotes a voter to a learner, because it has lost its replica. Committed entries are safe
-   * meanwhile: every majority of the other voters includes one that has them.
+   * meanwhile: every majority of the other voters includes a voter that has these entries.
    */
   private void demote(PeerId erased) {
     if (!state.isVoter()) {

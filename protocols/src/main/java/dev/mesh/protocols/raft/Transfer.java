@@ -93,8 +93,7 @@ final class Transfer {
 
   /**
    * Returns the held proposals if the transfer has ended, and forgets them. Refuses them if this
-   * replica leads again, in a later term: their callers may rely on what was true in the earlier
-   * one.
+   * replica leads again, in a later term: the proposals may be based on outdated state from the earlier term.
    */
   List<Input.Propose> takeReleased() {
     if (underWay.isPresent() || held.isEmpty()) {

@@ -57,7 +57,7 @@ final class Experience {
     held.add(event.isGood, weight);
   }
 
-  /** Fades the experience up to now. Callers do this before they read anything. */
+  /** Applies the decay up to {@code now}. Call this before reading any value. */
   Experience fade(long now, long halfLifeMillis) {
     if (now > fadedAt) {
       double left = Math.pow(0.5, (double) (now - fadedAt) / halfLifeMillis);

@@ -17,9 +17,9 @@ import java.util.TreeMap;
  * <ul>
  *   <li>A peer's opinion of itself never counts.
  *   <li>Of the opinions about a peer, the weighted median counts. The weight of an opinion is this
- *       peer's own score of the witness. So liars with less than half of the weight cannot move the
+ *       peer's own score of the witness (the peer that holds the opinion). So liars with less than half of the weight cannot move the
  *       result out of the range of the honest opinions.
- *   <li>All opinions about a peer together weigh as much as {@value #MAX_HEARSAY} events at most,
+ *   <li>The total weight of all opinions about a peer is limited to the weight of {@value #MAX_HEARSAY} events,
  *       so that this peer's own experience prevails in the end.
  * </ul>
  *

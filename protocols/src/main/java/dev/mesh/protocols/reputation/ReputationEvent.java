@@ -3,8 +3,7 @@ package dev.mesh.protocols.reputation;
 import dev.mesh.protocols.heartbeat.FailureDetector;
 
 /**
- * The behaviour that a peer can observe in another one. Each event belongs to an aspect, and has a
- * weight there.
+ * The behaviour that a peer can observe in another one. Each event belongs to an aspect, and has a weight within that aspect.
  */
 public enum ReputationEvent {
   TASK_DONE(Aspect.TASKS, true, 1),

@@ -38,7 +38,7 @@ public record DetectionFigures(
     Traffic traffic) {
 
   /**
-   * The times from a crash to what follows from it; empty if that never happened.
+   * The times from a crash to each stage of its detection; empty for a stage that was never reached.
    *
    * @param suspected the time to the first suspicion
    * @param confirmed the time to the confirmation by a quorum

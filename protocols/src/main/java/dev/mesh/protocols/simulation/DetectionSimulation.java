@@ -32,7 +32,7 @@ public final class DetectionSimulation {
    * @param peers the number of peers, at least 1
    * @param loss the share of messages that are lost, 0 to 1
    * @param slow the share of slow peers, 0 to 1. A slow peer works for up to half a time-out, then
-   *     stalls for up to three fifths of one, and so on
+   *     stalls for up to three fifths of a time-out, and so on
    */
   public record Setup(int peers, double loss, double slow, HeartbeatSettings settings) {
     public Setup {

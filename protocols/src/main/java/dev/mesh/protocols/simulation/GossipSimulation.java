@@ -122,8 +122,7 @@ public final class GossipSimulation {
    * How an update spread through the mesh.
    *
    * @param holders the number of peers that had it after each round
-   * @param rounds the number of rounds until all peers had it; empty if the limit was reached
-   *     before
+   * @param rounds the number of rounds until all peers had it; empty if the limit was reached first
    * @param traffic the traffic until then, including remaining rumours of earlier updates
    */
   public record Spread(List<Integer> holders, OptionalInt rounds, Traffic traffic) {

@@ -30,11 +30,9 @@ public record OverlayFigures(
       double messages, double bytes, int cutPoints, int fewestNeighbours, int mostNeighbours) {}
 
   /**
-   * The overlay after a third of the peers have failed at once. A number of rounds is empty if the
-   * simulation ended before.
+   * The overlay after a third of the peers have failed at once. A number of rounds is empty if the simulation ended before that state was reached.
    *
-   * @param stillConnected the share of the survivors, in [0, 1], that the largest connected part
-   *     held at once
+   * @param stillConnected the share of the survivors, in [0, 1], that were in the largest connected part right after the failure
    * @param roundsUntilConnected the number of rounds until all survivors were connected
    * @param roundsUntilRepaired the number of rounds until the ring, the numbers of neighbours and
    *     the zones were right
@@ -93,7 +91,7 @@ public record OverlayFigures(
         underChurn);
   }
 
-  /** Adds peers, a quarter of the mesh in each round. */
+  /** Adds peers, so that the mesh grows by a quarter in each round. */
   private static void grow(OverlaySimulation mesh, int peers) {
     mesh.join(Math.min(FIRST_PEERS, peers));
     while (mesh.size() < peers) {

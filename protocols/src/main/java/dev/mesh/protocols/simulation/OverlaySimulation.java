@@ -21,7 +21,7 @@ import java.util.function.ToIntFunction;
 
 /**
  * Simulates the overlay of a mesh. In each round, all live peers take their turns in random order.
- * Messages are lost, and one in ten arrives a round late.
+ * Some messages are lost, and one in ten arrives a round late.
  */
 public final class OverlaySimulation {
   private static final int LATE_PERCENT = 10;
@@ -35,8 +35,8 @@ public final class OverlaySimulation {
    * The state of the overlay.
    *
    * @param largest the share of live peers in the largest component
-   * @param cutOff the number of peers outside it that joined ten rounds ago or earlier
-   * @param cutPoints the number of peers whose loss would split it
+   * @param cutOff the number of peers outside the largest component that joined at least ten rounds ago
+   * @param cutPoints the number of peers whose loss would split their component
    * @param degrees the number of peers with no neighbour, one, two and so on
    */
   public record Measured(

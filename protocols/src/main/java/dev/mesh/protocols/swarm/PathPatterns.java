@@ -6,8 +6,7 @@ import java.util.stream.Stream;
 
 /**
  * Patterns for paths in a project, such as {@code src/api/**}. {@code **} stands for any number of
- * folders, {@code *} for any characters within a name, and {@code ?} for one character. A plain
- * path counts as a whole folder if it has no file extension, or if the other pattern is below it.
+ * folders, {@code *} for any characters within a name, and {@code ?} for one character. A path without wildcards stands for a whole folder if it has no file extension, or if it is compared with a pattern inside that folder.
  */
 final class PathPatterns {
   private static final int MAX_LENGTH = 200;
@@ -90,7 +89,7 @@ final class PathPatterns {
           continue;
         }
         if ((i < a.size() && a.get(i).equals(star)) || (j < b.size() && b.get(j).equals(star))) {
-          // The star ends here, or it takes the other pattern's next element.
+          // The star ends here, or it consumes the other pattern's next element.
           reached[i + 1][j] = true;
           reached[i][j + 1] = true;
         } else if (i < a.size() && j < b.size() && agree.test(a.get(i), b.get(j))) {

@@ -20,7 +20,7 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
 
   private static final int MAX_NAME = 64;
 
-  /** The words that stand for agents in a list of recipients or voters. */
+  /** Reserved words with a special meaning in a list of recipients or voters. They cannot be names. */
   private static final Set<String> KEYWORDS = Set.of("all", "current");
 
   public Roster {

@@ -32,7 +32,7 @@ public sealed interface Answer {
     /** The size after which a list is cut, so that it fits into a message. */
     private static final int MAX_BYTES = 256 * 1024;
 
-    /** Returns as many of the tasks as one message can have. */
+    /** Returns as many of the tasks as fit into one message. */
     public static Listed of(long call, List<TaskView> tasks) {
       int bytes = 0;
       int count = 0;
@@ -46,11 +46,11 @@ public sealed interface Answer {
   /** The kinds that are paused now. */
   record Paused(long call, List<String> kinds) implements Answer {}
 
-  /** The tasks that a program has got for its claim; empty if none came in time. */
+  /** The tasks that a program outside the mesh receives for its {@link Call.Claim}; empty if none came in time. */
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
 
   /**
-   * The tasks that can be claimed now, by falling priority, and those that the caller's session
+   * The tasks that can be claimed now, highest priority first, and those that the caller's session
    * holds.
    */
   record Ready(long call, List<Preview> ready, List<Preview> held) implements Answer {}
@@ -99,7 +99,7 @@ public sealed interface Answer {
     }
 
     /**
-     * Returns the view without the payload, which callers know, and with short results of steps.
+     * Returns the view without the payload, which callers know, and with only the beginning of each step's result.
      */
     public TaskView withoutPayload() {
       return new TaskView(record.withoutData(), startedAt, progress, why);

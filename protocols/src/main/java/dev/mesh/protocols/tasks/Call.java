@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A call from an application to the ledger. Every call can be repeated safely: after a change of
+ * A call from an application to the ledger, the replicated log that keeps the tasks. Every call can be repeated safely: after a change of
  * leader, callers send unanswered calls again.
  */
 public sealed interface Call {
@@ -62,14 +62,14 @@ public sealed interface Call {
   record Retry(long number, String id) implements Call {}
 
   /**
-   * Sends a signal to a task, whose handler can wait for it. The same value again has no effect;
+   * Sends a signal to a task, whose handler can wait for it. Sending the same value again has no effect;
    * another value under the same name is refused.
    */
   record Signal(long number, String id, String name, Bytes value) implements Call {}
 
   /**
    * Asks for waiting tasks, for a program outside the mesh. The ledger answers when there is a
-   * task, or after {@code waitMillis}. A claim for a certain task is answered at once.
+   * task, or after {@code waitMillis}. A claim for a specific task is answered at once.
    *
    * @param worker the program's name, with the number of this call as the incarnation
    * @param ownsSession whether the worker's session was opened for this claim alone
@@ -108,7 +108,7 @@ public sealed interface Call {
   record ListReady(long number, Set<String> kinds, Optional<String> session, int limit)
       implements Call {}
 
-  /** Awards a waiting task to a certain peer. */
+  /** Awards a waiting task to a specific peer. */
   record Assign(long number, String id, PeerId peer) implements Call {}
 
   /** Asks whether a program still holds a claimed task, and may report progress. */
@@ -118,7 +118,7 @@ public sealed interface Call {
   record Finish(long number, Result result) implements Call {}
 
   /**
-   * Pauses or resumes a kind. Waiting tasks of a paused kind get no worker.
+   * Pauses or resumes a kind of task. Waiting tasks of a paused kind get no worker.
    *
    * @param paused whether the kind is paused from now on
    */
@@ -155,7 +155,7 @@ public sealed interface Call {
     }
   }
 
-  /** The phases of a task. Those after {@link #RUNNING} are ends. */
+  /** The phases of a task. The phases after {@link #RUNNING} mean that the task has ended. */
   enum Phase {
     QUEUED,
     AWARDED,

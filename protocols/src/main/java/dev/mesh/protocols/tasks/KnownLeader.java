@@ -26,8 +26,7 @@ public final class KnownLeader {
   }
 
   /**
-   * Records the leader of a term, and returns whether the known leader or term has changed. The
-   * same peer may lead in a later term: it has then forgotten all that it was told before.
+   * Records the leader of a term, and returns whether the known leader or term has changed. A new term matters even if the same peer leads, because the leader does not keep the calls and reports of an earlier term.
    */
   public boolean update(PeerId latest, long latestTerm) {
     if (isOutdated(latestTerm) || (latestTerm == term && is(latest))) {

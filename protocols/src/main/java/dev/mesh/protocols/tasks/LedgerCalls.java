@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 public final class LedgerCalls {
   /**
-   * The maximum number of calls in flight, without those that wait for tasks. Further calls are
+   * The maximum number of calls in flight, not counting calls that wait for tasks. Further calls are
    * queued.
    */
   private static final int MAX_UNDER_WAY = 2_048;
@@ -29,7 +29,7 @@ public final class LedgerCalls {
 
   private static final long REPEAT_AFTER_MILLIS = 3_000;
 
-  /** A request for the end of an accepted task is repeated after this, in ms. */
+  /** The time after which a call that waits for an accepted task to end is repeated, in ms. */
   private static final long ASK_AGAIN_AFTER_MILLIS = 30_000;
 
   /** The pause after the ledger had no room for a task, in ms. */
@@ -38,8 +38,7 @@ public final class LedgerCalls {
   /** A call that has no final answer yet. */
   private static final class Open {
     /**
-     * The message to send. When the ledger has accepted a task, a request for its end replaces its
-     * submission.
+     * The message to send. When the ledger has accepted a task, the submission is replaced by a call that waits for the task to end.
      */
     Call call;
 
@@ -52,7 +51,7 @@ public final class LedgerCalls {
     /** Whether the ledger has accepted the task, so that only its end is missing. */
     boolean taken;
 
-    /** Whether the call counts as in flight. One that waits for tasks does not. */
+    /** Whether the call counts as in flight. A call that waits for tasks does not count. */
     boolean inFlight;
 
     Open(Call call, long at) {
@@ -88,7 +87,7 @@ public final class LedgerCalls {
   }
 
   /**
-   * Returns whether an open task may need this call. The id of a child task begins with its
+   * Returns whether an open task may need this call in order to end. This is true of every call except the submission of a task without a parent. The id of a child task begins with its
    * parent's id and a colon.
    */
   private static boolean isUrgent(Call call) {
@@ -168,7 +167,7 @@ public final class LedgerCalls {
   }
 
   /**
-   * Replaces an accepted submission by a request for the end of its task, so that the content is
+   * Replaces an accepted submission by a call that waits for the task to end, so that the content is
    * freed and not sent again.
    */
   private void taken(Open open) {

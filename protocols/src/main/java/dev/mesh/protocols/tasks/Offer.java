@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A worker's standing bid, and whether the ledger's leader has it.
+ * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader has received that bid.
  *
  * <p>In addition to its slots, a peer offers a queue so that short tasks arrive in batches. The
  * queue holds as many tasks as the peer runs in {@value #QUEUE_MILLIS} ms. Long tasks are therefore
@@ -18,7 +18,7 @@ final class Offer {
   /** A peer whose tasks usually take at least this long offers no queue. */
   private static final int LONG_MILLIS = 100;
 
-  /** A bid that the leader has not received is sent again after this, in ms. */
+  /** A bid that the leader has not received is sent again after this time, in ms. */
   private static final long REPEAT_AFTER_MILLIS = 1_000;
 
   private final int slots;

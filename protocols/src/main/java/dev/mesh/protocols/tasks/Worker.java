@@ -33,12 +33,11 @@ public final class Worker {
   private static final long REPORT_AFTER_MILLIS = 100;
 
   /**
-   * A reported task is reported again after this, because the ledger's answer, which may be to stop
-   * the run, can be lost.
+   * The time after which a task is reported again. The ledger may have answered the earlier report with an order to stop the run, and that order can be lost.
    */
   private static final long REPORT_AGAIN_AFTER_MILLIS = 3_000;
 
-  /** A result that the ledger has not confirmed is sent again after this. */
+  /** A result that the ledger has not confirmed is sent again after this time. */
   private static final long REPEAT_AFTER_MILLIS = 1_000;
 
   /** A task that this peer holds. */
@@ -277,7 +276,7 @@ public final class Worker {
             });
   }
 
-  /** Records a finished step of a run. The ledger stores it, and its {@link Orders} say when. */
+  /** Records a finished step of a run. The ledger stores the step, and then confirms it in {@link Orders#stored}. */
   public void stepped(AwardId run, Step step, long now) {
     find(run)
         .ifPresent(

@@ -27,7 +27,7 @@ public record WorkerReport(
     List<Running> running,
     List<Returned> returned) {
 
-  /** Returns a report of some of the results; the first part has everything else, too. */
+  /** Returns one part of a split report, with some of the results. The first part also has the rest of the report. */
   public WorkerReport part(List<Result> some, boolean first) {
     return first
         ? new WorkerReport(worker, bid, held, awardsSeen, some, running, returned)

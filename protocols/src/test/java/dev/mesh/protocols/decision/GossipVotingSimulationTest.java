@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Lets voters send contradicting votes to all peers, while the network loses, repeats and delays
+ * Lets voters send contradictory votes to all peers, while the network loses, repeats and delays
  * tallies, and peers crash before or after their writes to disk.
  */
 class GossipVotingSimulationTest {

@@ -19,7 +19,7 @@ class FolderStampTest {
   private static final PeerId SELF = new PeerId("self");
   private static final long MINUTE = 60_000;
 
-  /** A peer whose process crashes and whose folder is copied and restored, and the directory. */
+  /** Simulates a peer and its stamp in the directory. The peer's process can crash, and its folder can be copied and restored. */
   private static final class Machine {
     private final SeededRandom random;
     private long folder;
@@ -41,7 +41,7 @@ class FolderStampTest {
       start();
     }
 
-    /** Lives for a while, and returns whether group 0 has refused a stamp. */
+    /** Runs the peer for a while, and returns whether the directory has refused a stamp. */
     boolean live() {
       now += random.below((int) MINUTE);
       OptionalLong next = stamp.nextToRecord(now, registry(PeerStatus.ACTIVE, directory));
@@ -75,7 +75,7 @@ class FolderStampTest {
   }
 
   @Test
-  void refusesOnlyOlderCopiesAndBeforeTheirStampGrows() {
+  void refusesOnlyOutdatedFoldersAndDoesSoBeforeTheirStampAdvances() {
     int[] found = {0};
     Seeds.run(
         200,

@@ -24,7 +24,7 @@ import java.util.TreeSet;
 /**
  * Simulates a mesh that moves its replicas as {@link ReplicaPlan} says. The groups behave like Raft
  * groups: they change while a majority of their voters is alive, learners need time to catch up,
- * and calls may be lost. Every step checks the promises of the plan.
+ * and calls may be lost. Every step checks the guarantees of the plan.
  */
 final class ReplicaMoves {
   static final int MAX_MOVES = 2;
@@ -294,7 +294,7 @@ final class ReplicaMoves {
   }
 
   /**
-   * Checks that the peers that the ring names hold and lead the groups, and that nothing is left to
+   * Checks that each group has its replicas and its leader where the hash ring places them, and that nothing is left to
    * do.
    */
   void assertSettled() {

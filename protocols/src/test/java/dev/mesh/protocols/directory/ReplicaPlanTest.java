@@ -50,7 +50,7 @@ class ReplicaPlanTest {
   }
 
   @Test
-  void aWitnessHoldsReplicasOnlyWhileTheyNeedItAndIsNeverTheirFirstChoice() {
+  void aWitnessHoldsReplicasOnlyWhileNeededAndIsNeverTheFirstChoice() {
     ReplicaMoves mesh = new ReplicaMoves(8, new SeededRandom(1), "a", "b");
     mesh.add("c", Directory.WITNESS_ZONE);
     mesh.run(LONG);

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The discovery of peer a, unless a test says otherwise. */
+/** Tests discovery as peer "a" runs it, unless a test says otherwise. */
 class DiscoveryTest {
   private static final long TIMEOUT_MILLIS = 5_000;
   private static final FoundedMesh ABC = mesh("a", "b", "c");
@@ -50,7 +50,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void followsARestartedFounderThoughItsEarlierLifeIsStillAMember() {
+  void followsARestartedFounderThoughItsEarlierIncarnationIsStillAMember() {
     FoundedMesh foundedByB = mesh("b");
     Discovery core = discovery("a", foundedByB);
     core.handle(clusterChanged(peers("a", "b"), peers("a")));

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Runs the peers of a new mesh as a transcript commands. Disks answer at once unless they are
+ * Runs the peers of a new mesh according to the commands of a transcript. Disks answer at once unless they are
  * stopped.
  */
 final class TranscriptMesh {

@@ -39,7 +39,7 @@ final class GossipNetwork {
     return new PeerId("p%03d".formatted(index));
   }
 
-  /** Returns facts of which more than the load depends on {@code queued}. */
+  /** Returns the facts of a peer. Both the load and the zone depend on {@code queued}. */
   static PeerFacts facts(int index, int queued) {
     return facts(index, queued, "zone-" + queued);
   }
@@ -89,7 +89,7 @@ final class GossipNetwork {
 
   /**
    * Cuts all links between the first {@code count} peers and the others, and tells both sides that
-   * they cannot reach each other. With 0, mends all links.
+   * they cannot reach each other. A count of 0 repairs all links.
    */
   void cut(int count) {
     network.heal();
@@ -119,7 +119,7 @@ final class GossipNetwork {
     }
   }
 
-  /** Runs until all peers have the same data, and returns the rounds, at most {@code limit}. */
+  /** Runs until all peers have the same data, and returns the number of rounds, at most {@code limit}. */
   int roundsToAgree(int limit) {
     for (int rounds = 0; rounds < limit; rounds++) {
       if (agree()) {

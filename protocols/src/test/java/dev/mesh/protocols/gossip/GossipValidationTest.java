@@ -68,7 +68,7 @@ class GossipValidationTest {
         effects.stream().map(Object::getClass).toList());
   }
 
-  /** Clocks may differ by less than tombstones are kept. */
+  /** Clocks may differ by at most the time for which tombstones are kept. */
   @Test
   void ignoresEntriesFromTheFutureAndReportsOnlyTheirWriter() {
     Version late = new Version(0, NOW + SETTINGS.entries().tombstoneMillis() + 1);

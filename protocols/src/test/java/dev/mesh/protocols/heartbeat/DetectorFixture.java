@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The detector of peer 0 in a mesh of other peers, which the tests play. */
+/** The failure detector of peer 0. The tests play the role of all other peers. */
 abstract class DetectorFixture {
   static final HeartbeatSettings SETTINGS =
       new HeartbeatSettings(Duration.ofSeconds(1), Duration.ofSeconds(3));
@@ -82,7 +82,7 @@ abstract class DetectorFixture {
     return core.health().get(peer(peer));
   }
 
-  /** Returns the answer to a ping of peer 1. */
+  /** Returns the answer to a ping from peer 1. */
   Heartbeat.Pong pong() {
     return core
         .handle(

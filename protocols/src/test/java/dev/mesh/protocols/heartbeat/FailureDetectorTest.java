@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Pings, suspicion and confirmation; {@link RefutationTest} has accusations and refutations. */
+/** Tests pings, suspicion and confirmation. {@link RefutationTest} covers accusations and refutations. */
 class FailureDetectorTest extends DetectorFixture {
   @Test
   void suspectsNobodyWhileAllAnswer() {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Accusations of the detector itself and of others, and how they are refuted. */
+/** Tests how accusations against the detector's own peer and against other peers are refuted. */
 class RefutationTest extends DetectorFixture {
   @Test
   void acceptsOnlyAHigherIncarnationAsRefutation() {
@@ -82,7 +82,7 @@ class RefutationTest extends DetectorFixture {
   }
 
   @Test
-  void declaresTheEarlierLifeFailedWhenAPeerStartsAgain() {
+  void declaresTheEarlierIncarnationFailedWhenAPeerStartsAgain() {
     mesh(3);
     Incarnation later = Incarnation.first(2);
     take(new Input.PeerKnown(nowNanos, peer(1), 2));
@@ -133,7 +133,7 @@ class RefutationTest extends DetectorFixture {
     Incarnation refuted = new Incarnation(1, refutations + 1);
     answering.put(peer(accused), refuted);
     receive(new Heartbeat.Pong(peer(accused), refuted, nowNanos, List.of(), List.of()));
-    receiveUpdate(peer(accused), new Incarnation(1, refutations), Health.SUSPECT); // the same, late
+    receiveUpdate(peer(accused), new Incarnation(1, refutations), Health.SUSPECT); // a late copy
   }
 
   private List<Effect> falselyAccused() {

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Failure detectors that a transcript commands. They ping once a second and suspect after three.
- * Messages arrive at once. Pings, pongs and repeated questions are not written down.
+ * Failure detectors controlled by the commands of a transcript. They ping once a second and suspect a peer after three seconds of silence.
+ * Messages arrive at once. Pings, pongs and repeated questions are not written to the transcript.
  */
 final class TranscriptMesh {
   private static final HeartbeatSettings SETTINGS =
@@ -38,7 +38,7 @@ final class TranscriptMesh {
 
   private final List<String> lines = new ArrayList<>();
 
-  /** The questions and answers that were written down for the present command. */
+  /** The questions and answers that were written to the transcript for the current command. */
   private final Set<String> votes = new HashSet<>();
 
   private long nowNanos;

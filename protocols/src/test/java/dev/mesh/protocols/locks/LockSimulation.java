@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Clients that want one lock, and a log that commits their commands late, twice or not at all.
+ * Simulates clients that compete for one lock, and a log that commits their commands late, twice or not at all.
  * Clients crash, freeze and go on, and their clocks drift by up to {@value #MAX_DRIFT} percent.
  * Replicas apply the log with delays, and lead in turns. After each step, at most one client
  * believes that it holds the lock.
@@ -24,7 +24,7 @@ final class LockSimulation {
   private final class Client {
     final double speed = 1 + (draws.below(2 * MAX_DRIFT + 1) - MAX_DRIFT) / 100.0;
 
-    /** Whether each request takes over the earlier ones. Otherwise they compete. */
+    /** Whether each request of this client takes the place of its earlier requests. Otherwise the requests compete. */
     final boolean joins = draws.chance(50);
 
     String session;
@@ -89,7 +89,7 @@ final class LockSimulation {
         return; // the late release would take the lock away again
       } else if (token == 0 && draws.chance(10)) {
         ask(new LockCommand.StopWaiting(session, "lock", request, joins));
-      } else if (token == 0 && draws.chance(30)) { // so that nobody wants the lock at times
+      } else if (token == 0 && draws.chance(30)) { // not always, so the lock is sometimes idle
         acquire();
       }
     }
@@ -124,7 +124,7 @@ final class LockSimulation {
       ask(new LockCommand.Acquire(session, "lock", request, Permits.EXCLUSIVE, true, joins, 0));
     }
 
-    /** Sends a command whose answer is the grant if the request has the lock. */
+    /** Sends a command. If the request has obtained the lock, the answer contains the grant. */
     private void ask(LockCommand command) {
       int before = releases;
       long asked = request;
@@ -211,7 +211,7 @@ final class LockSimulation {
     checkBelievers();
   }
 
-  /** Lets the replicas apply the log, and the leader end the sessions that are overdue. */
+  /** Lets the replicas apply the log, and lets the leader end the sessions that are overdue. */
   private void tick() {
     if (draws.chance(5)) {
       leader = draws.pick(replicas);

@@ -6,8 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A model of Pekko's cluster, as one member knows it. Members gossip their states and merge them. A
- * removed life of a peer never returns.
+ * A model of Pekko's cluster, as one member knows it. Members gossip their states and merge them. A "life" is one run of a peer's actor system. A life that was removed never becomes a member again.
  *
  * @param id differs between clusters that were formed separately
  * @param members the members and the life of each

@@ -40,7 +40,7 @@ final class MajoritySimulation {
   private static final long CHECK_INTERVAL_MILLIS = 100;
 
   /**
-   * The most replaced actor systems of a peer after each change of links or peers. The first may
+   * How often a peer may replace its actor system after each change of links or peers. The first replacement may
    * have started before the change.
    */
   private static final int MAX_REPLACED = 2;
@@ -291,7 +291,7 @@ final class MajoritySimulation {
   }
 
   /**
-   * Runs {@code action} at {@code at} after {@code millis}, or later if the peer is busy or paused.
+   * Runs {@code action} at the peer {@code at} after {@code millis}, or later if the peer is busy or paused.
    */
   void after(long millis, Runnable action, SimulatedPeer at) {
     long late = draws.chance(hiccupPercent) ? draws.between(0, profile.timeoutMillis() / 3) : 0;
@@ -341,7 +341,7 @@ final class MajoritySimulation {
     network.send(from.id, to, new Sent(from.life, action, false));
   }
 
-  /** Sends a message of the cluster itself, which also reaches removed members. */
+  /** Sends an internal message of Pekko's cluster. Such a message also reaches removed members. */
   void gossip(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
     network.send(from.id, to, new Sent(from.life, action, true));
   }

@@ -4,7 +4,7 @@ import dev.mesh.protocols.heartbeat.HeartbeatSettings;
 import java.time.Duration;
 
 /**
- * The times that an operator sets.
+ * The timing settings that an operator can choose.
  *
  * @param readOnlyAfterMillis how long a peer without the majority may go on writing
  * @param clusterPauseMillis silence after which Pekko's own failure detector reports a member as

@@ -34,15 +34,15 @@ final class SimulatedPeer {
   final String address;
   private final MajoritySimulation mesh;
 
-  /** Grows with each start of the actor system. */
+  /** The number of the current "life", which is one run of the actor system. Grows with each start. */
   long life;
 
   boolean running;
 
-  /** Whether the process does not run. */
+  /** Whether the process is down. */
   boolean crashed = true;
 
-  /** How often its actor system was replaced. */
+  /** How often this peer's actor system was replaced. */
   int replaced;
 
   /** The process is paused until this time. */
@@ -181,7 +181,7 @@ final class SimulatedPeer {
     detector.checkInvariants();
   }
 
-  /** Sends a message to the latest life of the peer that this one knows. */
+  /** Sends a message to the latest known {@link #life} of the receiver. */
   private void send(PeerId to, Heartbeat message) {
     discovery.contacts().stream()
         .filter(contact -> contact.peer().equals(to))
@@ -246,7 +246,7 @@ final class SimulatedPeer {
     handle(new Discovery.Input.HelloReceived(mesh.now(), hello));
   }
 
-  /** Handles that the system at {@code address} has removed this one from its cluster. */
+  /** Handles the news that the actor system at {@code address} has removed this peer from its cluster. */
   void quarantinedBy(String address) {
     handle(new Discovery.Input.QuarantinedBy(address));
   }
@@ -309,7 +309,7 @@ final class SimulatedPeer {
     }
   }
 
-  // --- the cluster, as Pekko has it ---
+  // --- the model of Pekko's cluster ---
 
   private Set<PeerId> members() {
     return cluster.map(it -> it.members().keySet()).orElse(Set.of());
@@ -347,7 +347,7 @@ final class SimulatedPeer {
       if (!mesh.isLinked(this, peer, asks.getValue())) {
         joining.remove(peer); // the peer will ask again
       } else if (known != null && known < asks.getValue()) {
-        cluster = cluster.map(state -> state.without(Set.of(peer))); // its earlier life
+        cluster = cluster.map(state -> state.without(Set.of(peer))); // remove the peer's old life
       } else if (mesh.isConverged(cluster.get())) {
         cluster = cluster.map(state -> state.with(peer, asks.getValue()));
         joining.remove(peer);

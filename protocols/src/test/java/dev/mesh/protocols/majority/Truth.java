@@ -11,7 +11,7 @@ import java.util.TreeSet;
 /**
  * The real state of the peers and links, which no peer knows.
  *
- * @param alive the registered peers that run; a peer that replaces its actor system does not
+ * @param alive the registered peers that are running, except for peers that are replacing their actor system
  * @param cut pairs of live peers whose link is cut, in one direction at least
  */
 record Truth(Set<PeerId> registered, Set<PeerId> alive, Set<Set<PeerId>> cut) {

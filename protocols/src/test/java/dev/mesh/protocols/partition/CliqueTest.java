@@ -73,7 +73,7 @@ class CliqueTest {
     assertLargest("b", "c", "d", "e");
   }
 
-  /** Removing a, the peer with the most cut links, would leave only three. */
+  /** Peer "a" has the most cut links, but without "a" the largest clique has only three peers. */
   @Test
   void findsALargestSetThatIncludesThePeerWithTheMostCutLinks() {
     unheard("a", "b", "c", "d").unheard("b", "e").unheard("c", "f").unheard("d", "g");

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The judge of peer a. */
+/** Tests the partition judge of peer "a". */
 class PartitionJudgeTest {
   private static final long READ_ONLY_AFTER_MILLIS = 100;
   private static final long AGREEMENT_MILLIS = 1000;
@@ -197,9 +197,9 @@ class PartitionJudgeTest {
     assertEquals(List.of(new Effect.RemoveMembers(peers("x"))), at(1001));
   }
 
-  /** Such a member keeps the cluster from admitting others. Often two members accuse each other. */
+  /** A member that Pekko's cluster considers unreachable keeps the cluster from admitting new members. Only one member is removed, because often two members accuse each other. */
   @Test
-  void removesOneMemberThatOnlyTheClusterHasLostForLong() {
+  void removesOneMemberThatStaysUnreachableOnlyForPekkosCluster() {
     unreachable = peers("b", "c");
     at(1);
     for (long now = 500; now <= 10_000; now += 500) {

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The partition judges of a whole mesh, as a transcript commands. All peers are registered and in
+ * The partition judges of a whole mesh, controlled by the commands of a transcript. All peers are registered and in
  * one cluster. A peer turns read-only after 1 s, and peers notice the same failure within 2 s.
  */
 final class TranscriptMesh {
@@ -96,7 +96,7 @@ final class TranscriptMesh {
     }
   }
 
-  /** Removes members from the cluster, as {@code by} and all peers that hear it see the cluster. */
+  /** Removes members from the cluster view of {@code by} and of all peers that hear {@code by}. */
   private void remove(PeerId by, Set<PeerId> members) {
     Set<PeerId> unheard = unheardBy(by);
     clusters.replaceAll(

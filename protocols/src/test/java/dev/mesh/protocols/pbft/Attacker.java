@@ -25,8 +25,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A Byzantine replica. It runs a correct core, decides what that core hears, and sends whatever it
- * likes in its place. It can sign only with its own key.
+ * A Byzantine replica. It runs a correct core, decides what that core hears, and replaces the core's outgoing messages as it likes. The attacker can sign only with its own key.
  */
 abstract class Attacker {
   PbftSimulation world;
@@ -53,7 +52,7 @@ abstract class Attacker {
     void intercept(PeerId to, PbftMessage message) {}
   }
 
-  /** Leaves half of the others in the dark, and censors one client. */
+  /** Sends nothing to half of the other participants, and ignores the requests of one client. */
   static final class Selective extends Attacker {
     @Override
     boolean hears(PeerId from, PbftMessage message) {
@@ -80,8 +79,7 @@ abstract class Attacker {
   }
 
   /**
-   * Tells half of the others that each batch is the null request, and lies to clients. All of its
-   * kind collude.
+   * Tells half of the others that each batch is the null request, and lies to clients. All equivocators collude.
    */
   static final class Equivocator extends Attacker {
     @Override
@@ -170,7 +168,7 @@ abstract class Attacker {
   }
 
   /**
-   * Replays old messages: as they were, in other views and sequence numbers, and from a group with
+   * Replays old messages: unchanged, with other views and sequence numbers, and from another group with
    * the same keys.
    */
   static final class Replayer extends Attacker {
@@ -267,7 +265,7 @@ abstract class Attacker {
   }
 
   /**
-   * A client that sends different requests under one number to single replicas, reuses numbers, and
+   * A client that sends different requests under one number to individual replicas, reuses numbers, and
    * forges the requests of others (Clement et al., Aardvark, 2009).
    */
   record HostileClient(PbftSimulation world) {

@@ -5,7 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.Digests;
 
-/** A machine whose state, and each answer, is a digest of all commands so far. */
+/** A state machine whose state is a digest of all commands so far. Each answer is that digest. */
 final class ChainMachine implements ClientTable.Machine {
   private Bytes state = Bytes.EMPTY;
 

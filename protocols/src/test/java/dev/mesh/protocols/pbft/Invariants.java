@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The promises of pBFT, checked against everything that correct replicas and clients do. */
+/** The guarantees of pBFT, checked against everything that correct replicas and clients do. */
 final class Invariants {
   private record RequestId(Lane lane, long number) {}
 

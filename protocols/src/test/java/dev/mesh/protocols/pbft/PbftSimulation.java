@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * A group with f faulty replicas, a hostile client, a bad network and crashes. Then the network
+ * Simulates a group with f faulty replicas, a hostile client, a bad network and crashes. Then the network
  * heals while the attackers go on, and all calls of correct clients must be answered.
  */
 final class PbftSimulation {
@@ -126,8 +126,7 @@ final class PbftSimulation {
   }
 
   /**
-   * Allows that an amnesiac waits for the next view change, which only another replica wants so
-   * far.
+   * Returns whether a replica has executed up to {@code sequence} and may vote. With f above 1, a replica that has lost its disk may instead be waiting for a view change that too few replicas want so far.
    */
   private boolean hasCaughtUp(PbftState state, long sequence) {
     return state.executed >= sequence
@@ -234,7 +233,7 @@ final class PbftSimulation {
     sendHonestly(id, send);
   }
 
-  /** Sends the message of a correct participant, which must pass all checks. */
+  /** Sends a message from a correct participant. The message must pass all checks. */
   void sendHonestly(PeerId from, PbftEffect.Send send) {
     verifier.check(from, send.message());
     send.to().forEach(to -> network.send(from, to, send.message()));

@@ -8,7 +8,7 @@ class PbftSimulationTest {
   private static final List<Integer> SIZES = List.of(4, 4, 7, 4, 7, 4, 10);
 
   @Test
-  void agreesAndMakesProgressBesideByzantineReplicas() {
+  void agreesAndMakesProgressDespiteByzantineReplicas() {
     Seeds.run(
         400, seed -> new PbftSimulation(SIZES.get(Math.floorMod(seed, SIZES.size())), seed).run());
   }

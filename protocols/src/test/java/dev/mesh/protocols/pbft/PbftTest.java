@@ -265,7 +265,7 @@ class PbftTest {
   }
 
   @Test
-  void aRequestThatABackupTimesGoesBeforeItsClientsBacklog() {
+  void aRequestForwardedByABackupOvertakesItsClientsBacklog() {
     IntStream.range(0, 10).forEach(lane -> primary.fromClient(request(lane, 1)));
     primary.from(1, request(9, 1), committed(1, A));
     assertEquals(request(9, 1), primary.sent(PrePrepare.class).get(1).batch().requests().get(1));

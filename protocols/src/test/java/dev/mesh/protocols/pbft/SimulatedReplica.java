@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A replica's core with a slow disk and a clock. An {@link Attacker} may decide what it sends. */
+/** A replica's core with a slow disk and a clock. An {@link Attacker} may decide what the replica sends. */
 final class SimulatedReplica {
   final PeerId id;
   final Optional<Attacker> attacker;
@@ -21,7 +21,7 @@ final class SimulatedReplica {
   private final RecordDisk disk = new RecordDisk();
   private boolean hasLostDisk;
 
-  /** The highest watermark under which this replica could vote with a former disk. */
+  /** The high watermark when this replica last lost its disk. The replica may have voted up to this sequence number. */
   private long forgottenWatermark;
 
   private long highWatermark;
@@ -65,7 +65,7 @@ final class SimulatedReplica {
   }
 
   /**
-   * Lets the clock race until the replica wants the next view. The messages of that time are lost.
+   * Advances the clock until the replica wants the next view. Messages sent in the meantime are lost.
    */
   void skipTimeOut() {
     for (int tick = 0;

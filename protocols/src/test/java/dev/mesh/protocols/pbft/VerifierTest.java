@@ -89,7 +89,7 @@ class VerifierTest {
   }
 
   @Test
-  void clientsHaveNoVoice() {
+  void clientsCannotActAsReplicas() {
     assertRefused("not from a replica", vote(Phase.COMMIT, 0, 1, A).sign(GROUP.groupId(), CLIENT));
     assertThrows(InvalidMessageException.class, () -> verifier.check(CLIENT.self(), wants(1)));
   }

@@ -82,7 +82,7 @@ class PlacementTest {
   }
 
   @Test
-  void breaksTiesInAnyOrderAlikeAndSpreadsThemOverThePeers() {
+  void breaksTiesRegardlessOfOrderAndSpreadsTasksOverThePeers() {
     List<Peer> peers = new ArrayList<>();
     for (String id : List.of("a", "b", "c")) {
       peers.add(peer(id, 1, "gpu", "ssd"));

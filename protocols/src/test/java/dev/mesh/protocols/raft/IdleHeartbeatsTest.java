@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares {@link Raft#stepIdle} with the usual way, which a second replica in the same state goes.
+ * Compares the fast path {@link Raft#stepIdle} with the normal path. A second replica in the same state takes the normal path.
  */
 class IdleHeartbeatsTest {
   private static final PeerId A = new PeerId("a");
@@ -56,7 +56,7 @@ class IdleHeartbeatsTest {
   }
 
   @Test
-  void theLeaderTakesTheUsualWayWhenAFollowerIsSilent() {
+  void theLeaderTakesTheNormalPathWhenAFollowerIsSilent() {
     lead();
     assertSameResult(HEARTBEAT_DUE);
     assertSameResult(from(B, new Message.ShortHeartbeatResponse(1)));
@@ -67,14 +67,14 @@ class IdleHeartbeatsTest {
   }
 
   @Test
-  void theLeaderTakesTheUsualWayWhenThereIsWork() {
+  void theLeaderTakesTheNormalPathWhenThereIsWork() {
     lead();
     both(new Input.Propose(1, Bytes.utf8("x")));
     assertEquals(Optional.empty(), raft.stepIdle(HEARTBEAT_DUE));
   }
 
   @Test
-  void theLeaderTakesTheUsualWayWhenAnotherReplicaAnswers() {
+  void theLeaderTakesTheNormalPathWhenAnotherReplicaAnswers() {
     lead();
     assertSameResult(HEARTBEAT_DUE);
     Input stranger = new Input.Receive(B, 7, new Message.ShortHeartbeatResponse(1));
@@ -90,7 +90,7 @@ class IdleHeartbeatsTest {
   }
 
   @Test
-  void aFollowerTakesTheUsualWayWhenSomethingIsNew() {
+  void aFollowerTakesTheNormalPathWhenSomethingIsNew() {
     follow();
     assertEquals(Optional.empty(), raft.stepIdle(from(B, new Message.ShortHeartbeat(2))));
     assertEquals(Optional.empty(), raft.stepIdle(from(C, new Message.ShortHeartbeat(1))));

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  */
 final class Oracle {
   /**
-   * How far a log may exceed its limit: one message that was accepted, or a new leader's first
+   * How far a log may exceed its limit: by one accepted message, or by a new leader's first
    * entries.
    */
   private static final int SLACK = 2_000;
@@ -152,7 +152,7 @@ final class Oracle {
     checkMachine(peer);
   }
 
-  /** Checks that a single entry executes each command. */
+  /** Checks that each command is executed by only one entry. */
   void executed(long command, long index) {
     Long other = executed.putIfAbsent(command, index);
     require(
@@ -237,7 +237,7 @@ final class Oracle {
     }
   }
 
-  /** Checks that an entry that one peer considers committed stays committed at all peers. */
+  /** Checks that, once any peer considers an entry committed, the entry stays committed at all peers. */
   private void learnCommitted(SimulatedPeer peer) {
     Raft raft = peer.raft();
     long from = Math.max(checkedUpTo.get(peer.id()) + 1, raft.firstIndex());
@@ -258,8 +258,7 @@ final class Oracle {
   }
 
   /**
-   * Checks that each committed membership differs from the one before by at most one voter, who was
-   * a learner.
+   * Checks that each committed membership differs from the one before by at most one voter, and that a new voter was a learner before.
    */
   private void checkChange(Entry entry) {
     if (entry.type() != EntryType.CONFIGURATION) {

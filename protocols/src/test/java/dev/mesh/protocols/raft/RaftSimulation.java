@@ -16,20 +16,20 @@ import java.util.TreeMap;
 
 /**
  * Simulates a group with clients and an operator who changes the membership. First the faults of a
- * {@link Scenario} happen; then all is calm, and the group must make progress and keep its leader.
+ * {@link Scenario} happen; then the faults end, and the group must make progress and keep its leader.
  * The seed decides everything.
  */
 final class RaftSimulation {
-  /** The most sessions of the state machine; so few that clients lose theirs. */
+  /** The maximum number of sessions in the state machine. The limit is so low that clients lose their sessions. */
   static final int SESSIONS = 4;
 
-  /** The most answers for each session. */
+  /** The maximum number of answers kept for each session. */
   static final int ANSWERS = 4;
 
   private static final long CALM_MILLIS = 10_000;
 
   /**
-   * The longest pause of a client while all is calm. Long, because most of the work is done then.
+   * The longest pause of a client after the faults have ended. The pause is long, because most of the simulation's work happens in that phase.
    */
   private static final long CALM_PAUSE_MILLIS = 300;
 
@@ -160,7 +160,7 @@ final class RaftSimulation {
   }
 
   /**
-   * Sends one request of the operator. Waits while a voter is lost for good: removing another could
+   * Sends one request of the operator. Waits while a voter is lost for good: removing another voter could
    * lose the majority.
    */
   private void order(SimulatedPeer peer) {

@@ -21,21 +21,20 @@ class RaftSimulationTest {
   private static final int SEEDS = 500;
 
   /**
-   * Seeds that find broken rules which few other seeds find, with the rule that was broken. A
-   * change of the simulation may need other seeds.
+   * Seeds that detect bugs which most other seeds miss. Each seed fails if the rule in its comment is broken. After a change to the simulation, other seeds may be needed.
    */
   private static final List<Long> RARE =
       List.of(
           144L, // a lease is shorter than the minimum election timeout
           179L, // a leader that transfers its leadership has no lease
           383L, // a vote is on disk before it is sent
-          420L, // a lease begins when the round is asked, not when it is answered
+          420L, // a lease begins when the heartbeat round is sent, not when it is answered
           472L, // a leader counts copies of entries of its own term only
           713L, // a replica that hears from its leader ignores candidates
           1132L // a snapshot does not replace later entries
           );
 
-  /** Events that must happen in all seeds together; otherwise the simulation tests too little. */
+  /** Events that must each happen for at least one seed; otherwise the simulation tests too little. */
   private static final List<String> HAPPENINGS =
       List.of(
           "acknowledged",

@@ -32,7 +32,7 @@ final class SimulatedClient {
   private long nextOpen;
 
   /**
-   * @param ids one for each command of any client
+   * @param ids supplies command ids that are unique across all clients
    */
   SimulatedClient(
       EventQueue events, SeededRandom draws, Oracle oracle, Group group, LongSupplier ids) {

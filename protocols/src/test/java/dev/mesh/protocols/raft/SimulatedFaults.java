@@ -212,7 +212,7 @@ final class SimulatedFaults {
   }
 
   /**
-   * Cuts off the leader when a heartbeat has just arrived, because a lease may begin with it.
+   * Cuts off the leader when a heartbeat has just arrived, because a lease may begin with that heartbeat.
    * Sometimes reconnects the old leader just when its voters have allowed another peer to campaign.
    */
   void arriving(PeerId from, PeerId to, Message message) {

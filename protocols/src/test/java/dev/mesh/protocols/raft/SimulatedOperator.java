@@ -16,7 +16,7 @@ final class SimulatedOperator {
     this.everybody = everybody;
   }
 
-  /** Returns the next membership to request, given the current one. */
+  /** Returns a random request: a leadership transfer, or a change of the current membership. */
   Input order(long id, Membership now) {
     PeerId peer = everybody.get(draws.below(everybody.size()));
     int draw = draws.below(100);

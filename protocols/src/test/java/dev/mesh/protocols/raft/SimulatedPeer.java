@@ -64,7 +64,7 @@ final class SimulatedPeer {
   private long slowestSync = 5;
   private int unreadablePercent;
 
-  /** Whether this peer was last asked for a chunk that it had to look for. */
+  /** Whether the last read of a snapshot chunk only simulated a seek, so that the next read returns the chunk. */
   private boolean isSeeking;
 
   /**

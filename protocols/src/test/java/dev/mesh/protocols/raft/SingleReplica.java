@@ -67,14 +67,14 @@ abstract class SingleReplica {
   }
 
   /**
-   * Makes a the leader of term 1, with its first entry committed and handed to the state machine.
+   * Makes {@code a} the leader of term 1, with its first entry committed and handed to the state machine.
    */
   void lead() {
     leadWithB();
     receive(C, new Message.AppendAccepted(1, 1, 0));
   }
 
-  /** Makes a the leader in the same way, but c has not answered yet. */
+  /** Makes {@code a} the leader as {@link #lead} does, but {@code c} has not answered yet. */
   void leadWithB() {
     raft.start();
     timeOut();

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Replays the transcripts in the test resources. Lines that begin with {@code >} are commands; the
  * lines below each command say what the group must do. {@code -Dmesh.transcripts.rewrite=true}
- * replaces them by what the group does now; read the difference before you keep it.
+ * replaces the expected lines with what the group does now; review the diff before you commit it.
  */
 class TranscriptTest {
   private static final Path FOLDER = Path.of("src/test/resources/dev/mesh/protocols/raft");

@@ -157,7 +157,7 @@ class ReputationTest {
   }
 
   /**
-   * A single witness changes a score only a little, and even less if there are own observations.
+   * A single witness changes a score only a little, and even less if this peer has observations of its own.
    */
   @Test
   void oneWitnessHasABoundedInfluence() {
@@ -170,7 +170,7 @@ class ReputationTest {
   }
 
   @Test
-  void trustsAWitnessAsMuchAsItsOwnScore() {
+  void weightsAnOpinionByTheScoreOfTheWitness() {
     PeerId c = new PeerId("c");
     saw(A, ReputationEvent.TASK_DONE, 16);
     saw(c, ReputationEvent.TASK_FAILED, 16);

@@ -5,8 +5,7 @@ import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 
 /**
- * Virtual time: runs scheduled actions in the order of their times, and those of the same time in
- * the order of scheduling.
+ * Virtual time: runs scheduled actions in the order of their times. Actions with the same time run in the order in which they were scheduled.
  */
 public final class EventQueue {
   private record Event(long at, long sequence, Runnable action) {}

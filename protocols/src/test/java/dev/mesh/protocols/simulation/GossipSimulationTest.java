@@ -12,7 +12,7 @@ import dev.mesh.protocols.simulation.GossipSimulation.Spread;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests the promises of gossip in whole meshes. */
+/** Tests the guarantees of gossip in whole meshes. */
 class GossipSimulationTest {
   private static final int LIMIT = 100;
   private static final GossipSettings DEFAULT = GossipSettings.DEFAULT;

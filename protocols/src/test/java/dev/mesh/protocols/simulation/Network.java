@@ -8,7 +8,7 @@ import java.util.Set;
 
 /**
  * A simulated network that loses, delays, duplicates and reorders messages. Each direction between
- * two peers can be cut by itself.
+ * two peers can be cut separately.
  */
 public final class Network<M> {
   /** Receives the messages that arrive. */

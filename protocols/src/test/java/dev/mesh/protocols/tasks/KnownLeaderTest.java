@@ -30,7 +30,7 @@ class KnownLeaderTest {
   }
 
   @Test
-  void ignoresTheDenialOfAnotherPeer() {
+  void keepsTheLeaderWhenAnotherPeerDeniesBeingLeader() {
     leader.update(A, 1);
     leader.deniedBy(B, Optional.of(C));
     assertEquals(Optional.of(A), leader.get());

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** The calls of a peer's applications on the ledger. */
+/** Tests the calls that a peer's applications make to the task ledger. */
 class LedgerCallsTest {
   private final LedgerCalls calls = new LedgerCalls();
 

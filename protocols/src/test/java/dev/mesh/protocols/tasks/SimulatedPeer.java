@@ -22,7 +22,7 @@ final class SimulatedPeer {
   boolean up = true;
   Worker worker;
 
-  /** Awards that wait for a slot. */
+  /** The tasks that were awarded to this peer and wait for a slot. */
   final Deque<AwardedTask> queue = new ArrayDeque<>();
 
   /** The runs that have not ended. */
@@ -31,7 +31,7 @@ final class SimulatedPeer {
   KnownLeader knownLeader;
   LedgerCalls calls;
 
-  /** The desk of the leader; null at other peers. */
+  /** The leader's {@link Desk}, which assigns tasks to workers; null at other peers. */
   Desk desk;
 
   final LedgerDisk disk = new LedgerDisk();

@@ -18,8 +18,7 @@ import java.util.Set;
 
 /**
  * One run of a handler in the simulation. Some tasks have steps, sleep, and wait for a signal.
- * Checks that a step begins only when the one before is stored, and never again after it was
- * stored.
+ * Checks that a step begins only when the previous step is stored, and that a stored step never runs again.
  */
 final class SimulatedRun {
   static final String SIGNAL = "go";
@@ -71,7 +70,7 @@ final class SimulatedRun {
     return PROGRAMS.get(Math.floorMod(id.hashCode(), PROGRAMS.size()));
   }
 
-  /** Returns another open task that waits for no third one. */
+  /** Returns another open task that does not itself wait for any task. */
   private Optional<String> other() {
     return host.ledger().openTasks().stream()
         .filter(task -> !task.content().hasPredecessors())
@@ -81,7 +80,7 @@ final class SimulatedRun {
         .findFirst();
   }
 
-  /** Runs the next step of the program that has not finished, or ends. */
+  /** Runs the program's next unfinished step, or ends the run if no step is left. */
   void advance() {
     Optional<String> next = program.stream().filter(name -> steps.find(name).isEmpty()).findFirst();
     if (next.isEmpty()) {
@@ -118,7 +117,7 @@ final class SimulatedRun {
     }
   }
 
-  /** A run whose award has been replaced may not know that yet, and its steps do not count. */
+  /** Checks that this step is not stored yet and that all earlier steps are. Skips the check if the task has been awarded again: this run may not know that yet, and its steps do not count. */
   private void checkOrder(String name) {
     Optional<TaskRecord> task =
         host.ledger().openTask(award.id()).filter(it -> it.accepts(award.token()));

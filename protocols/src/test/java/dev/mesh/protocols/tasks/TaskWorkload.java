@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The tasks of a simulated mesh, and the laws that must hold for them after every step. */
+/** The tasks of a simulated mesh, and the invariants that must hold for them after every step. */
 final class TaskWorkload {
   /** A kind that only programs outside the mesh can run. */
   private static final String OUTSIDE = "outside";
@@ -47,7 +47,7 @@ final class TaskWorkload {
   private final Set<AwardId> runs = new HashSet<>();
   private final Map<String, Status> ends = new HashMap<>();
 
-  /** The tasks that have ended at least once, also if they run again. */
+  /** The tasks that have ended at least once, even if they are running again. */
   private final Set<String> haveEnded = new HashSet<>();
 
   TaskWorkload(SeededRandom draws) {
@@ -87,8 +87,7 @@ final class TaskWorkload {
   }
 
   /**
-   * Records an answer, after which the task must end, and checks the result if there is one.
-   * Returns a call that runs some of the failed tasks again.
+   * Records an answer, and checks the result if there is one. A task that the answer reports as accepted must end eventually. If the task has failed, sometimes returns a call that retries it.
    */
   Optional<Call> answered(Answer answer, boolean isFinal) {
     String id = calls.get(answer.call());
@@ -108,7 +107,7 @@ final class TaskWorkload {
     return Optional.empty();
   }
 
-  /** Returns the call of a program outside the mesh that asks for tasks. */
+  /** Returns the call with which a program outside the mesh asks for tasks. */
   Call claim(long now) {
     long number = calls.size();
     calls.put(number, "");
@@ -119,7 +118,7 @@ final class TaskWorkload {
     return new Call.Claim(number, program, wanted, draws.below(500), true, false);
   }
 
-  /** Closes the unused sessions of that program, and returns those in use that have ended. */
+  /** Closes the unused sessions of the program outside the mesh. Returns the sessions that have ended but are still in use. */
   Set<String> endedSessions(Desk.Sessions sessions, long now) {
     sessions.unused().forEach(session -> sessionEnds.put(session, now));
     return sessions.inUse().stream()
@@ -127,7 +126,7 @@ final class TaskWorkload {
         .collect(Collectors.toSet());
   }
 
-  /** Returns the call of that program when it has run a task. */
+  /** Returns the call with which the program outside the mesh reports the result of a task. */
   Call finish(AwardId run) {
     long number = calls.size();
     calls.put(number, run.id());

@@ -23,7 +23,7 @@ class WorkerTest {
   private static final WorkerId SELF = new WorkerId(new PeerId("a"), 1);
   private final Worker worker = new Worker(SELF, 1, 10_000);
 
-  /** Awards that the handlers have not started. */
+  /** The awards (tasks assigned to this worker) that the handlers have not started. */
   private final Set<AwardId> queue = new HashSet<>();
 
   private long ordered;
@@ -113,7 +113,7 @@ class WorkerTest {
   }
 
   @Test
-  void ignoresOrdersForTheWorkerBeforeItsRestart() {
+  void ignoresOrdersForAnEarlierIncarnation() {
     long before = SELF.incarnation() - 1;
     List<AwardedTask> awards = List.of(award("x", 1));
     worker.receive(

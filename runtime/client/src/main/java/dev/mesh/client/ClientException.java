@@ -4,13 +4,13 @@ package dev.mesh.client;
 public final class ClientException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The kind of failure, by what the caller can do about it. */
+  /** The kind of failure. The kinds differ in what the caller can do next. */
   public enum Reason {
     /** The request itself is wrong. */
     INVALID,
     /** The mesh has no such task, key or other thing. */
     NOT_FOUND,
-    /** No peer answers, or the peers reach no majority. */
+    /** No peer answers, or the peers that answer cannot reach a majority. */
     UNAVAILABLE,
     /** No answer came in time. The request may have taken effect. */
     TIMED_OUT,

@@ -13,7 +13,7 @@ import javax.net.ssl.SSLException;
 /**
  * The reason why one peer has not fulfilled a request.
  *
- * @param remedy what the user can do; empty if {@code why} says it
+ * @param remedy what the user can do; empty if {@code why} already includes the remedy
  */
 record Failure(URI peer, Reason reason, String why, String remedy) {
   /** The JDK's message for a connection that the server closed. */
@@ -48,7 +48,7 @@ record Failure(URI peer, Reason reason, String why, String remedy) {
     return new ClientException(reason, remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy);
   }
 
-  /** Combines the failures of all peers. The reason is that of a peer that answered, if any. */
+  /** Combines the failures of all peers. If some peer answered, the exception gets the {@link Reason} of that peer's failure. */
   static ClientException together(List<Failure> failures) {
     Failure main =
         failures.stream().filter(it -> it.remedy().isEmpty()).findFirst().orElse(failures.get(0));

@@ -31,8 +31,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unable to, the
- * client tries the next one, and repeats this until the retry time-out ({@code patience}) expires.
+ * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unavailable, the client tries the next peer. It keeps trying until the retry time-out ({@code patience}) expires.
  *
  * <p>Requests must therefore be safe to repeat. Submitting a task is safe to repeat, because the
  * client chooses the id. For other writes use {@link #write}. Failures are {@link ClientException}s
@@ -56,14 +55,14 @@ public final class MeshClient {
   private final Duration answerTimeout;
   private final AtomicInteger current = new AtomicInteger();
 
-  /** Whether a peer has ever answered. Before that, the address is probably wrong: do not retry. */
+  /** Whether a peer has ever answered. Until then, each peer is tried only once, because a failure probably means a wrong address. */
   private volatile boolean reached;
 
   private final HttpClient http;
 
   /**
    * @param peers at least one
-   * @param patience how long to retry while no peer can answer, if one has answered before
+   * @param patience how long to retry while no peer can answer; applies only after some peer has answered this client
    */
   public MeshClient(List<URI> peers, Credentials credentials, Duration patience) {
     this(peers, credentials, patience, ANSWER_TIMEOUT);
@@ -90,13 +89,13 @@ public final class MeshClient {
     return get(path, Duration.ZERO);
   }
 
-  /** Gets an answer that the peer may hold back for {@code wait}. */
+  /** Sends a GET request. The peer may delay its answer for up to {@code wait} (long polling). */
   public JsonNode get(String path, Duration wait) {
     return json(send(new Call("GET", path, wait, JSON, BodyPublishers.noBody())));
   }
 
   /**
-   * Posts a request whose answer the peer may hold back for {@code wait}.
+   * Sends a POST request. The peer may delay its answer for up to {@code wait} (long polling).
    *
    * @param body makes the body of each attempt
    */
@@ -286,7 +285,7 @@ public final class MeshClient {
   }
 
   /**
-   * Returns whether a peer says that a write had no effect. Other servers' errors prove nothing.
+   * Returns whether a peer says that a write had no effect. An error in another format, for example from a proxy, leaves the outcome unknown.
    */
   private static boolean hadNoEffect(JsonNode problem) {
     return problem.path("outcomeKnown").asBoolean(problem.has("error"));

@@ -23,7 +23,7 @@ public record RemoteMesh(MeshClient client) {
   private static final Set<String> OPEN = Set.of("queued", "awarded", "running");
 
   /**
-   * Uses these peers in turn, without a token. For a secure mesh, give a {@link MeshClient} to the
+   * Creates a client that tries these peers one after the other and sends no access token. For a secure mesh, give a {@link MeshClient} to the
    * constructor.
    */
   public static RemoteMesh at(String... urls) {
@@ -45,7 +45,7 @@ public record RemoteMesh(MeshClient client) {
   }
 
   /**
-   * Waits for the result of a task. Fails if the task ends without one, or is still open after
+   * Waits for the result of a task. Fails if the task ends without a result, or is still open after
    * {@code timeout}.
    */
   public byte[] awaitResult(String id, Duration timeout) {

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description =
         "Simulate a whole mesh, and measure how fast updates spread, how exact aggregates are, how"
-            + " fast failures are detected, how often wrongly, and how well the overlay stays"
+            + " fast failures are detected, how often false alarms occur, and how well the overlay stays"
             + " connected.")
 public final class BenchGossipCommand implements Callable<Integer> {
   private static final int MAX_PEERS = 20_000;

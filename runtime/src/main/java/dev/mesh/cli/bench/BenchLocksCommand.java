@@ -25,12 +25,12 @@ public final class BenchLocksCommand implements Callable<Integer> {
   @Option(
       names = "--contended",
       description =
-          "Let all sessions want the same lock, and measure the time from one holder to the next.")
+          "Let all sessions compete for the same lock, and measure the time from one holder to the next.")
   private boolean contended;
 
   @Option(
       names = "--follower",
-      description = "Ask at a follower of the lock group instead of its leader.")
+      description = "Send requests to a follower of the lock group instead of its leader.")
   private boolean follower;
 
   @Override

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Peers in processes of their own, and the access to the {@link BenchServer} of each. */
+/** The peers of a benchmark, each in a separate process. Gives access to each peer's {@link BenchServer}. */
 final class BenchMesh implements AutoCloseable {
   static final int REPLICAS = 3;
 
@@ -34,7 +34,7 @@ final class BenchMesh implements AutoCloseable {
   private static final int ANSWER_MILLIS = 2000;
   private static final long POLL_MILLIS = 20;
 
-  /** Noting the start of each task would cost as much as a small task itself. */
+  /** Turns the execution log off, because logging a task's start costs as much as running a small task. */
   private static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
 
   /** Each peer writes the port of its {@link BenchServer} to a file here. */
@@ -114,7 +114,7 @@ final class BenchMesh implements AutoCloseable {
     return mesh;
   }
 
-  /** Finds a peer that carries out requests. For the counter, only its leader does. */
+  /** Finds a peer that carries out requests. In the counter benchmark, that peer is the group's leader. */
   int awaitServingPeer() {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_TIMEOUT.toNanos()) {

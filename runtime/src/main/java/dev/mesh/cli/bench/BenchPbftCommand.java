@@ -142,7 +142,7 @@ public final class BenchPbftCommand implements Callable<Integer> {
     counter.propose(Bytes.EMPTY).toCompletableFuture().join();
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     mesh.restart(primary);
-    // The restarted replica catches up while these are ordered.
+    // The restarted replica catches up while the group orders these requests.
     IntStream.range(0, 1000)
         .forEach(any -> counter.propose(Bytes.EMPTY).toCompletableFuture().join());
     return millis;

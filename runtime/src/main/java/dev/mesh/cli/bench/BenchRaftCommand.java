@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
     description =
         "Measure the commands per second of a Raft group with three peers on this machine.")
 public final class BenchRaftCommand implements Callable<Integer> {
-  /** Short election time-outs, as the benchmarks of other Raft implementations use them. */
+  /** Short election time-outs, as in the benchmarks of other Raft implementations. */
   private static final String FAST_ELECTIONS =
       """
       mesh.replication.election-timeout = 150ms

@@ -24,8 +24,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code mesh bench restart}: measures the longest time that a client waits during a rolling
- * restart. Restarts three peers in turn with SIGTERM, each as soon as {@code mesh status} says that
- * it is safe, while clients work through the other two.
+ * restart. Restarts three peers in turn with SIGTERM, each as soon as {@code mesh status} reports that a peer can safely stop. Meanwhile, clients send requests to the other two peers.
  */
 @Command(
     name = "restart",

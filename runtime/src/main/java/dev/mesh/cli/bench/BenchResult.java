@@ -9,7 +9,7 @@ import java.util.Map;
 /**
  * The result of a benchmark, printed as one line.
  *
- * @param durability what an acknowledged operation has reached, such as an fsync at a majority
+ * @param durability what the acknowledgement of an operation guarantees, such as an fsync at a majority
  * @param costs further measurements by name
  */
 record BenchResult(

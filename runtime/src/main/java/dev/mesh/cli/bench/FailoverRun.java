@@ -195,7 +195,7 @@ final class FailoverRun {
       try {
         client.postLines("/v1/tasks", tasks);
       } catch (ClientException e) {
-        // Expected while the ledger moves away from the failed peer.
+        // Expected while the groups that store the tasks elect new leaders.
       }
       Pause.millis(LOAD_PAUSE_MILLIS);
     }

@@ -42,7 +42,7 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
     return Math.log(peers) / Math.log(2);
   }
 
-  /** Returns within how many rounds an update reaches all peers if no message is lost. */
+  /** Returns the upper bound on the rounds that an update needs to reach all peers, if no message is lost. */
   private double bound() {
     return BOUND_FACTOR * log2() + BOUND_ROUNDS;
   }
@@ -131,7 +131,7 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
     json.put("bytes", sent.bytes());
   }
 
-  /** Writes unknown errors as null. */
+  /** Writes the aggregation errors. An unknown (infinite) error is written as null. */
   private static void errors(ArrayNode json, List<Double> errors) {
     for (double error : errors) {
       json.add(Double.isInfinite(error) ? null : error);

@@ -13,8 +13,7 @@ final class SteadyRun {
   private static final int MAX_STEPS = 24;
 
   /**
-   * The peers are warm after this many steps in a row that improved neither the rate nor the 99th
-   * percentile by the factor {@link #BETTER}.
+   * The peers are warm after this many consecutive warm-up steps without an improvement. An improvement means that the rate or the 99th percentile got better by the factor {@link #BETTER}.
    */
   private static final int STEADY_STEPS = 3;
 
@@ -49,7 +48,7 @@ final class SteadyRun {
     this.payloadBytes = payloadBytes;
   }
 
-  /** Warms the peers up, and returns the number of steps that it took. */
+  /** Warms the peers up, and returns the number of warm-up steps. */
   int warmUp(int outstanding) {
     Warm warm = warm(outstanding);
     warm.client().close();

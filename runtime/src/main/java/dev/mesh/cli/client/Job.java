@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 public final class Job {
   /** Receives the outcome of each task, on several threads. */
   public interface Listener {
-    /** Called when the task is on disk at a majority. */
+    /** Called when a majority of the replicas have the task on disk. */
     void accepted(String id);
 
     /** Called when the mesh has refused the task, or has not confirmed it in time. */
@@ -62,7 +62,7 @@ public final class Job {
   private static final int FOLLOWERS = 8;
   private static final Duration POLL_WAIT = Duration.ofMillis(250);
 
-  /** The maximum number of tasks that one request asks for. */
+  /** The maximum number of tasks whose status is polled in one request. */
   private static final int POLLED_TASKS = 50;
 
   /** The maximum length of all ids in one request, because they are part of its URL. */
@@ -80,7 +80,7 @@ public final class Job {
   private final Optional<ReportOrder> order;
   private final Semaphore places = new Semaphore(MAX_OPEN);
 
-  /** The accepted tasks to ask for next. */
+  /** The accepted tasks whose status is polled next. */
   private final LinkedBlockingQueue<String> toPoll = new LinkedBlockingQueue<>();
 
   /** The tasks that were submitted and have not ended. */
@@ -136,7 +136,7 @@ public final class Job {
               if (ExitCode.of(e) != ExitCode.FAILED) {
                 throw e;
               }
-              end(id, () -> listener.lost(id, e.getMessage())); // no longer kept, for example
+              end(id, () -> listener.lost(id, e.getMessage())); // e.g. the task was deleted
             }
           }
         });
@@ -157,10 +157,9 @@ public final class Job {
   }
 
   /**
-   * Cancels the tasks that have not ended, and submits no more. Call it when the process ends,
-   * because {@link #run} may not return after that. Any thread may call it.
+   * Cancels the tasks that have not ended, and submits no more. Call this method only when the process is exiting, because {@link #run} may never return afterwards. May be called from any thread.
    *
-   * @return the number of cancelled tasks, as far as the mesh has answered in time
+   * @return the number of cancellations that the mesh confirmed in time
    */
   public int cancel() {
     AtomicInteger cancelled = new AtomicInteger();
@@ -227,7 +226,7 @@ public final class Job {
   }
 
   /**
-   * Checks that the job still follows its tasks. Call it now and then while you wait for their end.
+   * Checks that the job is still polling its tasks. Call this method regularly while waiting for tasks to end.
    *
    * @throws ClientException if the job has given up, for example because no peer answers
    */
@@ -278,7 +277,7 @@ public final class Job {
     order.ifPresent(it -> it.add(id));
   }
 
-  /** Reports the end of a task, and lets another one take its place. */
+  /** Reports the end of a task, and makes room for one more open task. */
   private void end(String id, Runnable report) {
     Runnable all =
         () -> {
@@ -314,7 +313,7 @@ public final class Job {
     }
   }
 
-  /** Waits for an accepted task, and returns it with as many more as fit into one request. */
+  /** Waits for an accepted task, then returns as many accepted tasks as fit into one request. */
   private List<String> nextToPoll() throws InterruptedException {
     List<String> ids = new ArrayList<>();
     int length = 0;

@@ -51,8 +51,7 @@ public final class LocalMesh {
   }
 
   /**
-   * Prepares peers in the same way. If {@code command} makes them secure, {@code credentials} must
-   * have their keys.
+   * Prepares peers like the other constructor. If {@code command} starts secure peers, {@code credentials} must contain the keys to connect to them.
    */
   public LocalMesh(
       List<String> command,
@@ -125,7 +124,7 @@ public final class LocalMesh {
     }
   }
 
-  /** Starts a peer with its own folder and ports, for the first time or again. */
+  /** Starts or restarts a peer. Each peer always uses the same folder and ports. */
   public synchronized void start(int index) {
     if (stopped) {
       throw new CliException(ExitCode.FAILED, "the peers have been stopped");
@@ -178,7 +177,7 @@ public final class LocalMesh {
   /**
    * Waits until every peer accepts writes.
    *
-   * @throws CliException if a peer ends, or if this takes longer than {@code limit}
+   * @throws CliException if a peer exits, or if the wait takes longer than {@code limit}
    */
   public void awaitReady(Duration limit) {
     long start = System.nanoTime();
@@ -237,7 +236,7 @@ public final class LocalMesh {
   }
 
   /**
-   * Freezes a peer with SIGSTOP. It does nothing until {@link #resume}, but keeps its connections.
+   * Freezes a peer with SIGSTOP. The peer does nothing until {@link #resume}, but keeps its connections.
    */
   public synchronized void freeze(int index) {
     signal(index, "STOP");

@@ -13,7 +13,7 @@ public final class Pause {
     }
   }
 
-  /** Keeps the thread interrupted, and returns the exception that ends the command. */
+  /** Restores the thread's interrupt flag, and returns the exception that ends the command. */
   public static CliException interrupted() {
     Thread.currentThread().interrupt();
     return new CliException(ExitCode.FAILED, "interrupted");

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.OptionalInt;
 
 /**
- * Shows how far a job is, on a terminal: {@code [####----] 512 of 1000, 3 failed, 85/s, 6s left}.
+ * Shows the progress of a job on a terminal: {@code [####----] 512 of 1000, 3 failed, 85/s, 6s left}.
  * Thread-safe.
  */
 public final class Progress {

@@ -16,7 +16,7 @@ final class ReportOrder {
     tasks.add(id);
   }
 
-  /** Runs a report when those of all earlier tasks have run. */
+  /** Runs a report once the reports of all earlier tasks have run. */
   synchronized void run(String id, Runnable report) {
     ready.computeIfAbsent(id, any -> new ArrayDeque<>()).add(report);
     while (!tasks.isEmpty() && ready.containsKey(tasks.peek())) {

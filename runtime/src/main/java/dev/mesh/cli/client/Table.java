@@ -3,7 +3,7 @@ package dev.mesh.cli.client;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Aligns rows in columns, with numbers to the right. Not thread-safe. */
+/** Aligns rows in columns, with numbers right-aligned. Not thread-safe. */
 public final class Table {
   private static final String GAP = "  ";
 
@@ -22,7 +22,7 @@ public final class Table {
     rows.add(row);
   }
 
-  /** Returns the lines of the table, beginning with its head. */
+  /** Returns the lines of the table, beginning with the header. */
   public List<String> lines() {
     int columns = rows.get(0).size();
     int[] widths = new int[columns];

@@ -34,14 +34,14 @@ final class ClientSession implements AutoCloseable {
     this.id = opened.path("id").asText();
     this.timeout = Duration.parse(opened.path("timeout").asText());
     this.lease = new SessionLease(timeout.toMillis(), sentAt);
-    // A frozen peer must not use up the lease, so the client soon asks the next one.
+    // Use a short time-out, so that the lease does not expire while waiting for a frozen peer.
     this.client = mesh.client(Duration.ZERO, Durations.min(timeout.dividedBy(4), ANSWER_TIMEOUT));
   }
 
   /**
    * Opens a session.
    *
-   * @param timeout empty for the time-out that the peer uses for its own session
+   * @param timeout the session's time-out; if empty, the peer's {@code mesh.locks.session-timeout}
    */
   static ClientSession open(ClientOptions mesh, String owner, Optional<Duration> timeout) {
     ObjectNode wanted = Console.MAPPER.createObjectNode().put("owner", owner);

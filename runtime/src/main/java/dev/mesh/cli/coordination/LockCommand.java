@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
         "Run a command while holding a lock, and return its exit code. The command gets the fencing"
             + " token in MESH_TOKEN, and the session in MESH_SESSION. If the lock is lost, the command is stopped.")
 public final class LockCommand implements Callable<Integer> {
-  /** How long a command has to end by itself after a signal. */
+  /** The time that a command is given to exit after a signal, before it is killed. */
   private static final long STOP_MILLIS = 5_000;
 
   /**
@@ -76,14 +76,14 @@ public final class LockCommand implements Callable<Integer> {
   @Option(
       names = "--permits",
       paramLabel = "N",
-      description = "Let N commands hold the lock at a time; the same number for all.")
+      description = "Let N commands hold the lock at a time. All of them must give the same N.")
   private Integer permits;
 
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "Fail if others hold the lock for longer. Default: wait until it is free.")
+      description = "Fail if the lock is not acquired within this time. Default: wait until the lock is free.")
   private Duration wait;
 
   @Option(
@@ -91,13 +91,13 @@ public final class LockCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "How long the lock outlives this process if it is killed or cut off: 2s to 10m. Default: the peer's mesh.locks.session-timeout (6s).")
+          "How long the lock stays held after this process is killed or disconnected: 2s to 10m. Default: the peer's mesh.locks.session-timeout (6s).")
   private Duration timeout;
 
   /** The running command; empty while this process waits for the lock. Guarded by this object. */
   private Optional<Process> running = Optional.empty();
 
-  /** Whether a signal ends this process. Guarded by this object. */
+  /** Whether this process is shutting down after a signal. Guarded by this object. */
   private boolean isStopping;
 
   @Override
@@ -201,7 +201,7 @@ public final class LockCommand implements Callable<Integer> {
     return process.exitValue();
   }
 
-  /** Asks the command to end, and kills it with all its child processes if it does not. */
+  /** Asks the command to exit. If the command is still running after {@code millis}, kills it and all its child processes. */
   private static void stop(Process process, long millis) {
     List<ProcessHandle> all = new ArrayList<>(List.of(process.toHandle()));
     process.descendants().forEach(all::add);

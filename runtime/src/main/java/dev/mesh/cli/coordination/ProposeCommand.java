@@ -27,7 +27,7 @@ public final class ProposeCommand implements Runnable {
 
   @Option(
       names = "--id",
-      description = "The id of the decision, which makes it safe to propose again.")
+      description = "The id of the decision. With an id, the proposal can safely be repeated.")
   private String id;
 
   @Option(

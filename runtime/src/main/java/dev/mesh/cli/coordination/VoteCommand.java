@@ -38,7 +38,7 @@ public final class VoteCommand implements Runnable {
       throw CliException.wrongUsage("'%s' is no vote; say yes or no".formatted(choice));
     }
     MeshClient client = mesh.client();
-    // The vote names its voter, so that it counts once if it is repeated at another peer.
+    // Always name the voter, so that a vote retried at another peer is counted only once.
     String name = voter == null ? client.get("/v1/health").path("peer").asText() : voter;
     ObjectNode vote =
         Console.MAPPER.createObjectNode().put("voter", name).put("approve", choice.equals("yes"));

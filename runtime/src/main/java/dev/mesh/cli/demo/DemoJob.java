@@ -89,7 +89,7 @@ final class DemoJob {
   }
 
   /**
-   * Processes every file again on this thread, and compares the results. Ignores tasks without a
+   * Computes the expected results on this thread, and compares the tasks' results with them. Ignores tasks without a
    * result.
    *
    * @param results the results by task id

@@ -14,7 +14,7 @@ import java.util.Map;
  *
  * @param seconds the time from the first submission to the last result
  * @param shares how many tasks each peer completed
- * @param verified whether every result equals that of a plain count
+ * @param verified whether every result equals the expected result from {@link PlainCount}
  * @param notes further lines for the user
  */
 record DemoSummary(
@@ -37,7 +37,7 @@ record DemoSummary(
   }
 
   /**
-   * Returns 0 if all tasks completed, 5 if some failed, and 1 if a task is lost or a result wrong.
+   * Returns 0 if all tasks completed, 5 if some failed, and 1 if a task is lost or a result is wrong.
    */
   int exitCode() {
     if (counts.lost() > 0 || !verified) {

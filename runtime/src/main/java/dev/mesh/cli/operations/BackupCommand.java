@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
     name = "backup",
     mixinStandardHelpOptions = true,
     description =
-        "Copy the data of the running mesh. Files that the previous backup has are not copied again.")
+        "Copy the data of the running mesh. Files already in the previous backup are not copied again.")
 public final class BackupCommand implements Callable<Integer> {
   private static final double MIB = 1 << 20;
 

@@ -17,8 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh doctor}: checks the machine for the peer that {@code mesh up} would start with the
- * same options.
+ * {@code mesh doctor}: checks whether this machine can run a peer. Takes the same options as {@code mesh up}.
  */
 @Command(
     name = "doctor",

@@ -35,7 +35,7 @@ public final class PeerOptions {
   @Option(
       names = "--host",
       description =
-          "Address of this machine at which other peers reach it. Default: derived from the seeds.")
+          "Address at which other peers reach this machine. Default: derived from the seeds.")
   private String host;
 
   @Option(names = "--port", description = "Port for other peers (7600). 0 takes a free port.")
@@ -63,7 +63,7 @@ public final class PeerOptions {
   @Option(
       names = "--expect",
       paramLabel = "N",
-      description = "Number of peers that found a new mesh together.")
+      description = "Number of peers that together create a new mesh.")
   private Integer expect;
 
   @Option(
@@ -109,7 +109,7 @@ public final class PeerOptions {
 
   @Option(
       names = "--witness",
-      description = "Vote and keep data, but run no tasks: a small third peer beside two machines.")
+      description = "Vote and keep data, but run no tasks. Useful as a small third peer if you have only two large machines.")
   private boolean witness;
 
   public String name() {
@@ -167,7 +167,7 @@ public final class PeerOptions {
     return value;
   }
 
-  /** Refuses an empty name, as from an unset shell variable, because it would turn security off. */
+  /** Refuses an empty key file name, which would turn security off. An unset shell variable can cause such a name. */
   private String checkKeys() {
     if (keys != null && keys.isEmpty()) {
       throw wrongUsage("--secure names no file; give one from 'mesh keys issue'");

@@ -20,13 +20,13 @@ import picocli.CommandLine.Spec;
     name = "restore",
     mixinStandardHelpOptions = true,
     description =
-        "Found a new mesh from a backup. Run it on one machine; the other peers then join with empty folders.")
+        "Create a new mesh from a backup. Run this command on one machine; the other peers then join with empty folders.")
 public final class RestoreCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "A backup, or the folder given to 'mesh backup' for its newest one.")
+      description = "A backup, or the folder given to 'mesh backup'. From that folder, the newest backup is used.")
   private Path folder;
 
   @Option(

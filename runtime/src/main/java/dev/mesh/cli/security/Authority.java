@@ -39,7 +39,7 @@ import org.bouncycastle.util.IPAddress;
 record Authority(KeyFile keys) {
   private static final Duration LIFETIME = Duration.ofDays(20 * 365);
 
-  /** A certificate is valid this long before it was made, for machines whose clocks are behind. */
+  /** Certificates are backdated by this much, so that machines whose clocks are behind accept them. */
   private static final Duration BACKDATING = Duration.ofDays(1);
 
   private static final int SERIAL_BITS = 127;

@@ -40,7 +40,7 @@ public record KeyFolder(Path path) {
     return path.resolve(name + ".pem");
   }
 
-  /** Makes the CA. Never replaces one, because that would lock out all peers. */
+  /** Creates the CA. Never replaces an existing CA, because that would lock out all peers. */
   public void init() throws GeneralSecurityException, IOException {
     if (Files.exists(authorityKey()) || Files.exists(authority())) {
       throw new CliException(
@@ -54,7 +54,7 @@ public record KeyFolder(Path path) {
   }
 
   /**
-   * Makes the key file of a peer. Its certificate is valid for its name, {@code hosts} and loopback
+   * Makes the key file of a peer. The certificate is valid for {@code name}, {@code hosts} and loopback
    * addresses.
    */
   public Path issue(String name, List<String> hosts, Duration lifetime)
@@ -110,7 +110,7 @@ public record KeyFolder(Path path) {
     return file(name);
   }
 
-  /** Writes a file in one step. Like every temporary file, it is readable only by its owner. */
+  /** Writes a key file atomically. The file is created as a temporary file, so only its owner can read it. */
   private void writeSecret(Path file, KeyFile keys) throws GeneralSecurityException, IOException {
     Path draft = Files.writeString(Files.createTempFile(path, "new-", ".tmp"), keys.toPem());
     Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);

@@ -89,7 +89,7 @@ public final class KeysCommand {
       @Parameters(
               index = "1",
               paramLabel = "HOST:PORT",
-              description = "A port for pBFT alone, or 'client' for a peer without replicas.")
+              description = "A port used only for pBFT, or 'client' for a peer without replicas.")
           String address,
       @Option(
               names = "--data",

@@ -20,8 +20,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Copies the input files of tasks into the shared memory, for {@code mesh run --send}. A file
- * becomes chunks in a namespace of its own, from which the peer that runs the task copies them.
+ * Copies the input files of tasks into the shared memory, for {@code mesh run --send}. Each file is stored as chunks in a separate namespace. The peer that runs the task reads the chunks from there.
  * Thread-safe.
  */
 final class FileSender {
@@ -56,10 +55,9 @@ final class FileSender {
   }
 
   /**
-   * Sends the file of a task, and names it in the task's payload. Waits while other files take up
-   * the space.
+   * Sends the file of a task, and names it in the task's payload. Waits until the file fits within {@link #MAX_CHUNKS}.
    *
-   * @param whileWaiting called now and then during the wait; may throw to end it
+   * @param whileWaiting called now and then during the wait; may throw to end the wait
    */
   void send(ObjectNode task, Path file, Runnable whileWaiting) {
     String id = task.path("id").asText();
@@ -129,7 +127,7 @@ final class FileSender {
       try {
         client.delete(path(id, i));
       } catch (ClientException e) {
-        return; // the chunks expire; a repeated request finds them deleted
+        return; // the chunks will expire, or an earlier attempt has already deleted them
       }
     }
   }

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "retry",
     mixinStandardHelpOptions = true,
-    description = "Run failed tasks again, with all their retries.")
+    description = "Run failed tasks again. Each task gets its full number of retries again.")
 public final class RetryCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;

@@ -62,7 +62,7 @@ public final class RunCommand implements Callable<Integer> {
   @Option(
       names = "--send",
       description =
-          "With --each: send each file along, up to 64 MiB, if only this machine has it. The command"
+          "With --each: send each file (up to 64 MiB) with its task. Use this if the peers cannot read the files. The command"
               + " gets the path of a temporary copy.")
   private boolean send;
 
@@ -75,7 +75,7 @@ public final class RunCommand implements Callable<Integer> {
       names = "--failed",
       paramLabel = "RUN",
       description =
-          "Run the failed tasks of an earlier run again. A run prints its name if any fail.")
+          "Run the failed tasks of an earlier run again. A run prints its name if any of its tasks fail.")
   private String failed;
 
   @Option(
@@ -143,7 +143,7 @@ public final class RunCommand implements Callable<Integer> {
     return report.failures() == 0 ? ExitCode.DONE : ExitCode.SOME_FAILED;
   }
 
-  /** Lets a peer record the job's beginning or end, and run its hook. */
+  /** Asks a peer to record the job's beginning or end, and to run the matching hook from {@code mesh.hooks}. */
   private void mark(MeshClient client, String name, String moment) {
     JsonNode record =
         client.post(

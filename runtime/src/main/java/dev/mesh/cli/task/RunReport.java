@@ -33,7 +33,7 @@ final class RunReport implements Job.Listener {
    * Creates the report.
    *
    * @param total the number of tasks; empty if it is not known
-   * @param onEnd called at the end of each task, with its id and whether it has completed
+   * @param onEnd called at the end of each task, with the task's id and whether the task succeeded
    */
   RunReport(Console console, boolean json, OptionalInt total, BiConsumer<String, Boolean> onEnd) {
     this.console = console;
@@ -42,7 +42,7 @@ final class RunReport implements Job.Listener {
     this.onEnd = onEnd;
   }
 
-  /** Remembers the input of a task, to name it if the task fails. */
+  /** Remembers the input of a task, so that the report can name the input if the task fails. */
   void begins(String id, String input) {
     inputs.put(id, input);
   }
@@ -103,7 +103,7 @@ final class RunReport implements Job.Listener {
     progress.update(done.incrementAndGet(), failures.get());
   }
 
-  /** Prints the result. A command's standard error goes to that of this process. */
+  /** Prints the result. A command's standard error is written to the standard error of this process. */
   private void printResult(JsonNode task) {
     Optional<JsonNode> output = TaskText.commandOutput(task);
     String result =

@@ -40,7 +40,7 @@ public final class ScheduleCommand implements Runnable {
       name = "add",
       mixinStandardHelpOptions = true,
       description = {
-        "Add a schedule, or replace the one of its name. Prints its name and its first time.",
+        "Add a schedule, or replace the schedule with the same name. Prints the name and the time of the first run.",
         "Example: mesh schedule add \"0 3 * * *\" --zone Europe/Berlin -- ./backup.sh"
       })
   void add(
@@ -56,7 +56,7 @@ public final class ScheduleCommand implements Runnable {
           String missed,
       @Option(
               names = "--overlap",
-              description = "While the task of an earlier time runs: allow (the default) or skip.")
+              description = "Whether a run starts while an earlier run has not ended: allow (the default) or skip.")
           String overlap,
       @Option(names = "--retries", description = "How often to retry after a failure, 0 to 100.")
           Integer retries,
@@ -123,7 +123,7 @@ public final class ScheduleCommand implements Runnable {
   @Command(
       name = "remove",
       mixinStandardHelpOptions = true,
-      description = "Remove a schedule. Tasks of earlier times go on.")
+      description = "Remove a schedule. Tasks from earlier runs continue.")
   void remove(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {

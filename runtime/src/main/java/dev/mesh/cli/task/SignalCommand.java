@@ -14,8 +14,7 @@ import picocli.CommandLine.Parameters;
     name = "signal",
     mixinStandardHelpOptions = true,
     description =
-        "Send a signal to a task, whose handler gets it when it asks for it. The first value of a"
-            + " name counts.")
+        "Send a signal to a task. The signal is kept until the task's handler asks for it. Only" + " the first value sent under each name counts.")
 public final class SignalCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 

@@ -94,7 +94,7 @@ public final class SubmitCommand implements Callable<Integer> {
       names = "--after",
       split = ",",
       paramLabel = "ID",
-      description = "Start when these tasks have completed. If one does not complete, fail.")
+      description = "Start when these tasks have completed. Fail if any of them does not complete.")
   private List<String> after;
 
   @Option(
@@ -114,13 +114,13 @@ public final class SubmitCommand implements Callable<Integer> {
 
   @Option(
       names = "--group",
-      description = "Name a group of tasks, for which mesh group can wait as a whole.")
+      description = "Add the task to this group. 'mesh group' can wait for all tasks of a group.")
   private String group;
 
   @Option(
       names = "--notify",
       paramLabel = "URL",
-      description = "Call this URL when the task has ended. The peers have to allow its host.")
+      description = "Call this URL when the task has ended. The peers must allow the URL's host.")
   private String notify;
 
   @Option(

@@ -136,7 +136,7 @@ public final class DecisionService implements Decisions {
         deadline.toEpochMilli());
   }
 
-  /** Returns the registered peers without the witnesses, at which nobody would vote. */
+  /** Returns the registered peers except the witness peers, because nobody would cast a vote there. */
   private Set<PeerId> workingPeers() {
     Map<PeerId, Directory.PeerEntry> peers = new HashMap<>(peer.directory().peers());
     peers.values().removeIf(it -> it.zone().equals(Directory.WITNESS_ZONE));

@@ -24,8 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Carries approved decisions out. A decision becomes a task, so that it reaches one handler, and
- * another one after a failure. Several peers may deliver the same decision: they all submit the
+ * Carries approved decisions out. A decision becomes a task, so that it reaches one handler, and is tried again after a failure. Several peers may deliver the same decision: they all submit the
  * same task. Thread-safe.
  */
 final class Delivery {
@@ -63,7 +62,7 @@ final class Delivery {
   /**
    * Makes one attempt to deliver a decision, unless one is under way.
    *
-   * @param onDone gets a note for people, unless the attempt has to be repeated
+   * @param onDone receives a human-readable note on the outcome, unless the attempt has to be repeated
    */
   void deliver(Motion motion, Consumer<String> onDone) {
     if (underWay.add(motion.id())) {
@@ -136,7 +135,7 @@ final class Delivery {
         return assignment;
       }
     } catch (IllegalArgumentException e) {
-      // has the same remedy as a missing field
+      // invalid JSON gets the same error as a missing field, see below
     }
     throw new InvalidTaskException(
         "the body must be {\"task\": ID, \"peer\": ID}, not %.100s".formatted(motion.body()));

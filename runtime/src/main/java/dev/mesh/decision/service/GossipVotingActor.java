@@ -42,7 +42,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   sealed interface Command {}
 
   /**
-   * A call on the core, which is repeated after each change until it has an answer.
+   * A call to {@link GossipVoting}. The actor repeats the call after each change, until there is an answer.
    *
    * @param isOver says whether the caller has stopped waiting
    */
@@ -78,8 +78,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   private final List<Request<?>> requests = new ArrayList<>();
 
   /**
-   * The tallies of all peers in gossip, by key. Any peer deletes an obsolete one, because its
-   * author may be dead.
+   * The tallies of all peers in gossip, by key. Any peer may delete an obsolete tally, because the peer that wrote it may be dead.
    */
   private final Map<String, Tally> spread = new HashMap<>();
 
@@ -205,7 +204,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
     }
     return unsaved.isPresent()
         ? scheduleFlush()
-        : this; // earlier requests have not seen the change
+        : this; // after a change, the waiting requests must be tried again
   }
 
   /**

@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Keeps decisions in a pBFT group. Every replica reports overdue decisions and delivers approved
- * ones, because no single replica is trusted with that.
+ * ones, because no single replica is trusted to do so.
  */
 final class PbftProtocol implements VotingProtocol {
   private static final String GROUP = "mesh/pbft-decisions";
@@ -62,8 +62,7 @@ final class PbftProtocol implements VotingProtocol {
     machine.read(it -> it.table().overdue(System.currentTimeMillis())).forEach(this::report);
     for (Decision approved : machine.read(it -> it.table().undelivered())) {
       if (isAwaited(approved.id()) && reporting.add(approved.id())) {
-        // Asks the group first: after a restart, this replica's copy may lack a delivery of long
-        // ago.
+        // Asks the group first: after a restart, this replica may not know of an old delivery.
         find(approved.id())
             .whenComplete((answer, failure) -> reporting.remove(approved.id()))
             .thenAccept(this::deliver);

@@ -23,7 +23,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * GroupChangeException}, or as {@link GroupAdmin} does. Thread-safe.
  */
 final class MembershipChanges {
-  /** Shorter than the time that clients wait for an answer. */
+  /** How long a new member may take to catch up. Shorter than the time that clients wait for an answer. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration CATCH_UP_INTERVAL = Duration.ofMillis(200);
@@ -39,7 +39,7 @@ final class MembershipChanges {
 
   /**
    * @param catchUpTimeout how long {@link #add} waits for a new member to catch up with the log
-   * @param catchUpInterval how often it checks that
+   * @param catchUpInterval how often {@link #add} checks the new member's progress
    */
   MembershipChanges(
       GroupAdmin admin,

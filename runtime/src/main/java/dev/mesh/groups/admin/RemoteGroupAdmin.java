@@ -31,8 +31,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Sends each request about a group to the group's leader. It first asks the last known leader. If
- * that replica does not lead, it names the new leader; if it knows none or does not answer, the
+ * Sends each request about a group to the group's leader. It first asks the last known leader. A replica that does not lead names the new leader. If the replica knows no leader or does not answer, the
  * next voter is asked. This ends when a leader has answered, or after {@code
  * mesh.replication.call-timeout}.
  */

@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the directory complete, and the replicas of all groups where the ring places them. One
- * balancer runs at every peer. The one whose peer leads group 0 acts; the others only track which
+ * Keeps the directory complete, and moves the replicas of all groups to where the hash ring places them. One
+ * balancer runs at every peer. Only the balancer at the leader of group 0 acts; the others just track which
  * peers are reachable.
  *
  * <p>The balancer works in rounds, one at a time. A round does the first of these steps that is
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>{@link #beginRound}: create the directory of a new mesh, or register peers that are new or
  *       have moved.
- *   <li>{@link #onStatuses}: record the members of groups that the directory does not know yet.
+ *   <li>{@link #onStatuses}: record the membership changes that the directory does not have yet.
  *   <li>Remove from the registry the peers that are leaving and no longer hold a replica.
  *   <li>{@link #take}: take the next step of {@link ReplicaPlan} for each group.
  * </ol>
@@ -64,8 +64,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
 
   /**
    * The ticks between two rounds while nothing seems to change. Such rounds are rare because each
-   * one queries all groups. But if this peer has no replica of a group, only a round notices
-   * members that an operator has added there.
+   * one queries all groups. They are still needed: an operator may add members to a group that has no replica here, and only a round notices such a change.
    */
   private static final int TICKS_BETWEEN_QUIET_ROUNDS = 60;
 
@@ -236,7 +235,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     }
     steps.entrySet().removeIf(step -> mustWait(step.getValue(), statuses.get(step.getKey()), plan));
     if (steps.size() > 1 && steps.get(GroupId.META) instanceof ReplicaStep.TransferLeadership) {
-      steps.remove(GroupId.META); // during that transfer, other steps could not be recorded
+      steps.remove(GroupId.META); // group 0 cannot record other steps while its leader changes
     }
     steps.forEach((group, step) -> take(step, statuses.get(group)));
     return steps.isEmpty() ? endRound() : this;

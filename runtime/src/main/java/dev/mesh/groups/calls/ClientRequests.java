@@ -22,7 +22,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Used by the replica's actor alone. A command passes through these steps:
  *
  * <ol>
- *   <li>{@link #gather}: it waits for others, to share a log entry with them.
+ *   <li>{@link #gather}: the command waits for other commands, to share a log entry with them.
  *   <li>{@link #takeBatches}: the core gets one proposal for each batch.
  *   <li>{@link #onProposed}: the batch has an index in the log.
  *   <li>{@link #onApplied}: the entry is committed and applied, so its callers get their answers.

@@ -73,7 +73,7 @@ public final class LocalReplica {
     leader = isLeader;
   }
 
-  /** Passes all queued commands on. */
+  /** Passes all queued commands to {@code taker}. */
   public void drain(Consumer<LocalCall> taker) {
     wakeUpSent.set(false);
     for (LocalCall next; (next = queue.poll()) != null; ) {
@@ -120,7 +120,7 @@ public final class LocalReplica {
     wakeUp.run();
   }
 
-  /** Frees the command's place among the unanswered ones. */
+  /** Stops counting the command towards the limits on unanswered commands. */
   void release(LocalCall command) {
     unanswered.decrementAndGet();
     unansweredBytes.addAndGet(-command.bytes.length());

@@ -9,7 +9,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * Stands in for an actor that starts late, when other peers may already be sending to it. {@link
  * PeerRefs} explains why the actor's path must exist before the first message arrives. Once the
  * actor has started, the proxy forwards messages to it. Earlier messages are dropped, because all
- * protocols repeat theirs. Thread-safe.
+ * protocols resend their messages. Thread-safe.
  */
 public final class ActorProxy<T> {
   private volatile ActorRef<T> target; // null until the actor has started

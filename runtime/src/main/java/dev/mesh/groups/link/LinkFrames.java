@@ -17,7 +17,7 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Encodes and decodes the frames of a stream. Each has its length (4 bytes) and then:
+ * Encodes and decodes the frames of a stream. Numbers in parentheses are sizes in bytes. Each frame has its length (4), followed by one of these:
  *
  * <ul>
  *   <li>the first frame: format version (1), mesh id (16), sender, stamp of the sender's data

@@ -73,7 +73,7 @@ final class LinkReceiver extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    // Strangers must not be able to fill the log.
+    // Unknown senders must not be able to fill the log.
     LOG.atLevel(from.isPresent() ? Level.WARN : Level.DEBUG)
         .log(
             "The stream from {} at {} is closed: {}",

@@ -75,8 +75,7 @@ public interface LinkTls {
   }
 
   /**
-   * Returns a thread for the cryptography of incoming handshakes, so that strangers cannot hold up
-   * the replicas. A connection is closed if too many wait. The thread ends when it is idle.
+   * Returns a thread for the cryptography of incoming handshakes, so that unauthenticated clients cannot delay the replicas. A connection is closed if too many handshakes are waiting. The thread ends when it is idle.
    */
   private static Executor handshakeThread() {
     return new ThreadPoolExecutor(

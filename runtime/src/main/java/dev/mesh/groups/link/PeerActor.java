@@ -16,7 +16,7 @@ public enum PeerActor {
   LINKS("links"),
   /** Serves this peer's part of a backup. */
   CHECKPOINTS("checkpoints"),
-  /** Answers the doctor, and shows the stacks of handlers. */
+  /** Answers {@code mesh doctor}, and returns the stack traces of task handlers. */
   INSPECTION("inspection"),
   /** Reports the health of this peer. */
   CONDITION("condition");

@@ -36,7 +36,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 public final class PeerRefs {
   private static final String GUARDIAN = "mesh-";
 
-  /** A peer's address, and those of its actors that were resolved before. */
+  /** A peer's address, and the references to its actors that are already resolved. */
   private record Known(Contact contact, Map<PeerActor, ActorRef<?>> actors) {}
 
   private final ExtendedActorSystem system;

@@ -21,10 +21,10 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Finds the {@link Caller} of each request, and refuses strangers.
+ * Finds the {@link Caller} of each request, and refuses unauthenticated requests.
  *
  * <p>With security on, a request needs a bearer token or a peer's certificate. With security off,
- * every program that reaches the port is trusted, but foreign web pages are not. The header {@code
+ * every program that reaches the port is trusted, but web pages from other origins are not. The header {@code
  * Origin} identifies such a page. On loopback, the header {@code Host} identifies a page that uses
  * DNS rebinding.
  */
@@ -66,8 +66,7 @@ public final class AccessControl extends AllDirectives {
   }
 
   /**
-   * Checks the caller again before each chunk of a stream, such as a watch, and ends the stream if
-   * that fails.
+   * Checks the caller again before each chunk of a stream, such as a watch, and ends the stream if the check fails.
    */
   private static HttpResponse untilRevoked(
       HttpResponse response, Supplier<CompletionStage<Caller>> identity) {
@@ -128,7 +127,7 @@ public final class AccessControl extends AllDirectives {
             + request.getHeader("Host").map(HttpHeader::value).orElse(""));
   }
 
-  /** Returns the caller. If a request has a token and a certificate, the token counts. */
+  /** Returns the caller. If a request has a token and a certificate, the token takes precedence. */
   private static CompletionStage<Caller> identify(HttpRequest request, Tokens tokens) {
     String sent = request.getHeader("Authorization").map(HttpHeader::value).orElse("");
     if (sent.regionMatches(true, 0, BEARER, 0, BEARER.length())) {

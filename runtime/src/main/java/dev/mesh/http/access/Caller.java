@@ -22,10 +22,10 @@ public record Caller(Optional<String> name, Role role) {
 
   static final AttributeKey<Caller> ATTRIBUTE = AttributeKey.create("caller", Caller.class);
 
-  /** The beginning of the namespaces that hold tokens and the state of agents. */
+  /** The prefix of the namespaces that hold tokens and the state of agents. */
   private static final String INTERNAL = "mesh.";
 
-  /** The namespace with the records of starts and jobs, which all callers may read. */
+  /** The namespace with the records of peer starts and of jobs, which all callers may read. */
   private static final String RECORDS = "mesh";
 
   private static final int SHOWN_OF_SESSION = 8;
@@ -58,8 +58,7 @@ public record Caller(Optional<String> name, Role role) {
   }
 
   /**
-   * Returns the name under which the caller votes, claims or sends: that of its token, else the
-   * stated one.
+   * Returns the name under which the caller votes, claims tasks or sends messages. This is the name of the caller's token, or {@code stated} if the caller may use any name.
    */
   public Optional<String> actingAs(Optional<String> stated) {
     if (name.isPresent() && stated.isPresent() && !name.equals(stated)) {
@@ -97,8 +96,7 @@ public record Caller(Optional<String> name, Role role) {
   }
 
   /**
-   * Shortens the ids of sessions in an answer, except for admins. A session's id is the only proof
-   * of its ownership.
+   * Shortens the ids of sessions in an answer, except for admins. Anyone who knows a session's full id can act as the session's owner.
    */
   public <T extends JsonNode> T hideSessions(T answer) {
     if (!has(Role.ADMIN)) {

@@ -4,7 +4,7 @@ import dev.mesh.http.api.Problem;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** The rights of a client. Each role includes those before it. */
+/** The rights of a client. Each role includes the rights of the roles listed before it. */
 public enum Role {
   /** Reads tasks, memory, locks, decisions and the state of the mesh. */
   READ,

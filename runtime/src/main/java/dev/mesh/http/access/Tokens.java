@@ -34,11 +34,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The bearer tokens of the mesh. The shared memory holds the SHA-256 hash of each token under its
- * name. A token has 256 random bits, so its hash needs no salt.
+ * The bearer tokens of the mesh. The shared memory holds the SHA-256 hash of each token under the token's name. A token has 256 random bits, so its hash needs no salt.
  *
- * <p>Each peer checks requests against a copy, which it reads again after a second and uses for at
- * most five. An unknown token waits for the next read, because the token may be new. Wrong tokens
+ * <p>Each peer checks requests against a cached copy of the hashes. The copy is refreshed after one second, and expires after five seconds. A request with an unknown token waits for the next read, because the token may be new. Wrong tokens
  * cause at most ten reads a second, however many arrive. Without a majority, the peer uses the
  * latest tokens that it can find. Thread-safe.
  */
@@ -55,7 +53,7 @@ public final class Tokens {
   /** A token without its secret. */
   record Stored(String name, Role role, String hash, String created) {}
 
-  /** All tokens by their hashes, and the time at which they arrived. */
+  /** All tokens by their hashes, and the time at which they were read. */
   private record Copy(Map<String, Caller> callers, long readNanos) {
     boolean isOlderThan(long nanos) {
       return System.nanoTime() - readNanos > nanos;
@@ -72,7 +70,7 @@ public final class Tokens {
   /** The hashes of the latest revoked tokens. A replica that lags may still have them. */
   private final Set<String> revoked = new LinkedHashSet<>();
 
-  /** The read that was planned last. */
+  /** The most recently scheduled read of the tokens. */
   private CompletionStage<Copy> lastRead = CompletableFuture.completedStage(null);
 
   private boolean hasLastReadBegun = true;
@@ -150,7 +148,7 @@ public final class Tokens {
         : nextRead().thenApply(copy -> copy.find(hash));
   }
 
-  /** Returns a read that begins after this call. Reads run one after the other. */
+  /** Returns the result of the next read of the tokens, which begins after this call. Reads run one after the other. */
   private synchronized CompletionStage<Copy> nextRead() {
     if (hasLastReadBegun) {
       hasLastReadBegun = false;

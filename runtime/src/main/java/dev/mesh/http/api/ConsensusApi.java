@@ -69,7 +69,7 @@ public interface ConsensusApi {
   }
 
   /**
-   * How far a group's log has come. Unknown values are absent.
+   * The progress of a group's log. Unknown values are absent.
    *
    * @param commit the highest commit index that a replica has reported
    * @param applied the index of the last entry that the leader's state machine has applied

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  * hook, and returns the record.
  */
 public interface JobApi {
-  /** Records the state of the network. */
+  /** Records the state of all peers at the beginning of the job. */
   CompletionStage<ObjectNode> begin(String group);
 
   /** Records a report on the job, with the {@code counts} of its tasks. */

@@ -18,8 +18,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The interface between the HTTP server and its peer. The server keeps running while the peer
- * replaces its actor system; during that time, the methods that return an {@link Optional} return
- * an empty one. Implementations are thread-safe and do not block.
+ * replaces its actor system; during that time, the methods that return an {@link Optional} return an empty value. Implementations are thread-safe and do not block.
  */
 public interface MeshApi {
 
@@ -41,7 +40,7 @@ public interface MeshApi {
   JobApi jobs();
 
   /**
-   * Moves leaders and looks for neighbours, and describes each change; empty while the peer starts.
+   * Rebalances the group leaders and searches for missing overlay neighbours. Returns a description of each change; empty while the peer starts.
    */
   Optional<CompletionStage<List<String>>> optimize();
 
@@ -67,7 +66,7 @@ public interface MeshApi {
   /** Finds out what is wrong with the mesh; empty while the peer starts. */
   Optional<CompletionStage<Diagnosis>> diagnose();
 
-  /** Returns the services for backups and stacks; empty while the peer starts. */
+  /** Returns the services for backups and stack traces; empty while the peer starts. */
   Optional<OperationsApi> operations();
 
   /** Returns the registry of peers; empty while the peer starts. */
@@ -86,7 +85,7 @@ public interface MeshApi {
    * A peer as the answering peer sees it. Unknown values are absent.
    *
    * @param address the host and port at which other peers reach this peer
-   * @param load the latest load by name: shares in [0, 1], or counts
+   * @param load the latest load measurements by name: fractions in [0, 1], or counts
    * @param reputation how far the answering peer trusts this peer, in [0, 1]
    * @param neighbours the ids of this peer's overlay neighbours
    */
@@ -107,7 +106,7 @@ public interface MeshApi {
   }
 
   /**
-   * A peer's status by failure detection.
+   * A peer's status according to the failure detector.
    *
    * @param status up, suspect, failed, stopped or left
    * @param why which peer reported a suspect or failed peer, and what it observed

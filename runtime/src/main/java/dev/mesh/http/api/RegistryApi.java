@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 public interface RegistryApi {
   /**
    * Removes a peer from the mesh for good, after its replicas have been copied to other peers. The
-   * stage completes when this has begun.
+   * stage completes when the peer has begun to leave.
    *
    * @param peer the peer's id, or its name if no other peer has the same name
    */

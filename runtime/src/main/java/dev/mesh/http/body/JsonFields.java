@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Reads the fields of a JSON object. A field that is missing or null is empty. A value of another
+ * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of another
  * type throws a {@link Problem} that names the field and the value.
  */
 public final class JsonFields {

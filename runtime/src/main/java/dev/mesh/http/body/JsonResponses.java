@@ -18,7 +18,7 @@ import org.apache.pekko.http.scaladsl.model.EntityStreamSizeException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates JSON responses, and turns failures into them. */
+/** Creates JSON responses, including the error responses for failures. */
 public final class JsonResponses {
   private static final Logger LOG = LoggerFactory.getLogger(JsonResponses.class);
 

@@ -20,7 +20,7 @@ final class LockMachine implements ReplicatedMachine {
   private LockTable table = new LockTable();
 
   /**
-   * @param onGrant hears of each waiting request that was granted; must not block
+   * @param onGrant called for each waiting request that is granted; must not block
    */
   LockMachine(SessionExpiry expiry, Consumer<Grant> onGrant) {
     this.expiry = expiry;

@@ -83,7 +83,7 @@ final class LockRequest {
     }
   }
 
-  /** Makes sure that a failed request does not hold a lock of which nobody knows. */
+  /** Cancels a failed request, because the lock may have been granted without the caller's knowledge. */
   void ended(Throwable failure) {
     if (!joins && failure != null && !LockService.isHeldByOthers(failure)) {
       service.insist(new LockCommand.Cancel(id.session(), id.lock(), id.number()));

@@ -61,7 +61,7 @@ public final class LockService implements Locks {
   /** How often a peer without a replica asks whether a waiting request was granted. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  /** A peer with a replica hears of grants at once, and asks only whether the request has ended. */
+  /** The poll interval at a peer with a replica. Such a peer learns of grants at once, so it polls only to see whether the request has ended. */
   private static final Duration HOSTED_POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final ActorSystem<?> system;
@@ -105,7 +105,7 @@ public final class LockService implements Locks {
 
   // ---- sessions that this peer keeps alive
 
-  /** Returns the locks of this peer's own session. Each request competes with all others. */
+  /** Returns the locks of this peer's own session. They are not re-entrant: each request competes with all other requests. */
   public LockFactory ownLocks() {
     return new SessionLocks(this, this::ownSession, false);
   }
@@ -173,7 +173,7 @@ public final class LockService implements Locks {
   }
 
   /**
-   * Sends a command in the same way.
+   * Sends a command, and repeats it until it is answered, the time is over, or it becomes obsolete.
    *
    * @param isObsolete says whether nobody needs the command any more
    */
@@ -324,7 +324,7 @@ public final class LockService implements Locks {
         new LockCommand.StopWaiting(id.session(), id.lock(), id.number(), joins), PATIENCE);
   }
 
-  /** Sends a command that must take effect, unless the session ends. */
+  /** Sends a command that must not be lost, and keeps retrying for the longest possible session time-out. */
   CompletionStage<Void> insist(LockCommand command) {
     return propose(command, LONGEST_TIMEOUT).thenAccept(answer -> {});
   }

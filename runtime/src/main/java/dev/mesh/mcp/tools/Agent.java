@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The sender of an MCP request, from its token and the query of its URL.
+ * The sender of an MCP request, as identified by the request's token and URL query.
  *
  * @param swarm the swarm that the agent belongs to
  * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
@@ -21,7 +21,7 @@ public record Agent(
   /**
    * Reads the query of a request.
    *
-   * @throws Problem if the query is wrong, or names another agent than the token
+   * @throws Problem if the query is wrong, or if its agent name differs from the token's name
    */
   public static Agent of(Caller caller, Map<String, String> query) {
     Json.refuseUnknownParameters(query, Set.of("agent", "swarm", "lease", "tools"));

@@ -46,7 +46,7 @@ final class MessageTools {
   }
 
   /**
-   * Delivers a message to each recipient on its own. Fails only if no recipient received the
+   * Delivers a message to each recipient separately. Fails only if no recipient received the
    * message.
    */
   private static CompletionStage<ObjectNode> deliver(

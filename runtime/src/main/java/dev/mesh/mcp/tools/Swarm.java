@@ -110,7 +110,7 @@ final class Swarm {
                         }));
   }
 
-  /** Ends an agent's session, so that its tasks are awarded again, and releases its paths. */
+  /** Ends an agent's session, so that its tasks are reassigned, and releases the paths that the agent has reserved. */
   CompletionStage<?> expel(String agent, String session) {
     return sessions
         .close(session)
@@ -140,7 +140,7 @@ final class Swarm {
     return new TypedMemory<>(memory, Mailbox.class).update(MAILBOX + agent, Mailbox.EMPTY, change);
   }
 
-  /** Completes when an agent has a message, or after {@code wait}. An empty mailbox has no key. */
+  /** Completes when an agent has a message, or after {@code wait}. A mailbox's key exists only while there are messages, so it is enough to watch for that key. */
   CompletionStage<?> awaitMessage(String agent, Duration wait, ClassicActorSystemProvider system) {
     return memory
         .watch(MAILBOX + agent)

@@ -45,7 +45,7 @@ final class SwarmTools {
             });
   }
 
-  /** Keeps a limit that was set before, and makes room for the agents that have joined already. */
+  /** Returns the agent limit for a call that gives none. An existing limit is kept. Otherwise the default applies, raised if more agents have already joined. */
   private static int defaultLimit(Roster roster) {
     return roster.maxAgents() < Roster.MAX_AGENTS
         ? roster.maxAgents()

@@ -35,7 +35,7 @@ public final class Tools {
   /**
    * A tool.
    *
-   * @param role the lowest role that may call it; some arguments need a higher one
+   * @param role the lowest role that may call the tool; some arguments need a higher role
    */
   private record Tool(
       String name, Role role, Function<ToolCall, CompletionStage<ObjectNode>> method) {}
@@ -125,7 +125,7 @@ public final class Tools {
             threads);
   }
 
-  /** Names the unknown arguments, so that a model notices a misspelt one. */
+  /** Adds warnings about unknown arguments, so that a model notices misspelt names. */
   private static ObjectNode withIgnored(
       ObjectNode content, ObjectNode arguments, Set<String> known) {
     arguments
@@ -148,7 +148,7 @@ public final class Tools {
     return new ToolCall(mesh, agent, JsonResponses.object(), system).renewLease();
   }
 
-  /** Returns a result with structured content, and the same as text for older clients. */
+  /** Returns a result with structured content, and with the same content as text for older clients. */
   public static ObjectNode result(ObjectNode content) {
     return text(content).put("isError", false).set("structuredContent", content);
   }

@@ -143,7 +143,7 @@ public final class MemoryService {
     return new MemoryException(Code.UNAVAILABLE, why + "; watch again from the last revision");
   }
 
-  /** Returns the same source, which fails if too many watches run already. */
+  /** Wraps a watch so that it fails if too many watches are already running. */
   Source<Change, NotUsed> limited(Source<Change, NotUsed> watch) {
     return Source.lazySource(
             () -> {

@@ -245,7 +245,7 @@ final class ReplicatedMemory implements Memory {
     return atLeast.thenCompose(index -> log.query(group, index, query.encode()));
   }
 
-  /** Suggests a stale read, which needs no majority, if the call failed for lack of one. */
+  /** Suggests a stale read if the call failed for lack of a majority. A stale read needs no majority. */
   private static CompletionStage<Long> suggestStaleRead(Throwable failure) {
     RuntimeException known = MemoryException.of(failure);
     return CompletableFuture.failedStage(

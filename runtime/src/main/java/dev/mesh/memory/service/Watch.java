@@ -33,7 +33,7 @@ final class Watch {
   private final String prefix;
 
   /**
-   * @param replica answers queries without a majority; all changes that it has are committed
+   * @param replica answers queries without a majority; it holds only committed changes
    */
   Watch(
       MemoryService service,

@@ -32,12 +32,12 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(PbftConnection.class);
 
   /**
-   * Reading pauses while so much waits for the actors. So one participant cannot crowd out the
+   * Reading pauses while at least this many bytes wait for the actors, so that one participant cannot crowd out the
    * others.
    */
   private static final int MAX_WAITING_BYTES = 1 << 20;
 
-  /** Counted for each message beside its size. */
+  /** Added to the size of each message when the waiting bytes are counted. */
   private static final int OVERHEAD_BYTES = 1024;
 
   private static final class Arrived {

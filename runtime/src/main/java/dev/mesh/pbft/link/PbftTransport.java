@@ -44,7 +44,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one participant: one to each replica, and at a replica one from each client.
+ * The connections of one participant: one to each replica. A replica also has one connection from each client.
  * Messages are lost while there is no connection, or while the other side reads too slowly.
  * Thread-safe.
  *
@@ -77,8 +77,7 @@ public final class PbftTransport implements AutoCloseable {
   final PinnedTls tls;
 
   /**
-   * The first frame of each connection. Participants with different lists would take each other for
-   * forgers.
+   * The first frame of each connection. Participants with different trust lists must not communicate, because they would treat each other's messages as forged.
    */
   final Bytes greeting;
 
@@ -89,7 +88,7 @@ public final class PbftTransport implements AutoCloseable {
   private final EventLoopGroup threads;
   private final Optional<String> localHost;
 
-  /** Opens connections, because the look-up of a host name may block. */
+  /** Opens connections on a separate thread, because the look-up of a host name may block. */
   private final ScheduledExecutorService dialer =
       Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("mesh-pbft-dial", true));
 
@@ -183,7 +182,7 @@ public final class PbftTransport implements AutoCloseable {
     };
   }
 
-  /** Makes a connection the only one with this participant. */
+  /** Registers an authenticated connection, which replaces any earlier connection with the same participant. */
   void onAuthenticated(PeerId peer, Channel channel) {
     Optional.ofNullable(channels.put(peer, channel)).ifPresent(Channel::close);
     channel.closeFuture().addListener(closed -> channels.remove(peer, channel));
@@ -237,7 +236,7 @@ public final class PbftTransport implements AutoCloseable {
     return frame;
   }
 
-  /** Closes all sockets, and waits for that. */
+  /** Closes all sockets, and waits until they are closed. */
   @Override
   public void close() {
     synchronized (this) {

@@ -21,13 +21,11 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Mutual TLS 1.3 that trusts exactly the keys of the trust list, and no certificate authority. Its
- * MACs stand in for signatures on all messages that nobody forwards. Thread-safe.
+ * Mutual TLS 1.3 that trusts exactly the keys of the trust list, and no certificate authority. Messages that are never forwarded need no signature, because TLS authenticates them. Thread-safe.
  */
 final class PinnedTls implements X509TrustManager {
   /**
-   * TLS carries a public key only inside an X.509 certificate, so this one wraps the key. Nothing
-   * else in it is checked, and its signature is all zeros. The handshake proves who has the private
+   * TLS carries a public key only inside an X.509 certificate, so this dummy certificate wraps the key. Nothing else in the certificate is checked, and its signature is all zeros. The handshake proves who has the private
    * key.
    */
   private static final String CERTIFICATE_HEX =
@@ -36,8 +34,7 @@ final class PinnedTls implements X509TrustManager {
           + "020101" // the certificate, its body, the serial number
           + "300506032b6570" // Ed25519
           + "300f310d300b06035504030c046d657368" // the issuer: CN=mesh
-          + "301e170d3030303130313030303030305a170d3439313233313030303030305a" // the years 2000 to
-          // 2049
+          + "301e170d3030303130313030303030305a170d3439313233313030303030305a" // valid 2000-2049
           + "300f310d300b06035504030c046d657368" // the subject
           + "%s" // the key
           + "300506032b6570034100%0128x"; // the signature

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * line {@code NAME client KEY} for each further client. Every replica is also a client.
  */
 public record TrustList(SortedMap<PeerId, Participant> participants) {
-  /** Stands in the place of the address, for a participant that holds no replica. */
+  /** The word that replaces the address in the line of a participant that holds no replica. */
   public static final String CLIENT = "client";
 
   private static final int MAX_PARTICIPANTS = 32;
@@ -58,7 +58,7 @@ public record TrustList(SortedMap<PeerId, Participant> participants) {
           Bytes.wrap(Base64.getDecoder().decode(parts.group(4))));
     }
 
-    /** Returns the facts that must never change. The address may. */
+    /** Returns the name, role and key, which must never change. The address may change. */
     String identity() {
       return line(name.value(), address.isPresent() ? "replica" : CLIENT, key);
     }

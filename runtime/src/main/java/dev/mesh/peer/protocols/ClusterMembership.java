@@ -135,8 +135,7 @@ public final class ClusterMembership {
   }
 
   /**
-   * Returns the peer at a member's address, or an id that no peer can have if the member is
-   * unknown.
+   * Returns the peer at a member's address. For an unknown member, returns an id that no peer can have.
    */
   private PeerId peerOrStranger(Member member) {
     String address = hostPort(member.address());

@@ -44,9 +44,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hosts {@link Bootstrap} and {@link Discovery}: greets contacts, founds or joins the mesh, and
- * enters Pekko's cluster where the mesh manages it.
+ * enters Pekko's cluster if the mesh manages the cluster.
  *
- * <p>A promise is on disk before another peer hears of it. This actor waits for the disk, so it
+ * <p>This peer's promise to join a set of founders is on disk before another peer hears of it. This actor waits for the disk, so it
  * needs a dispatcher that may block.
  */
 public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Command> {

@@ -143,7 +143,7 @@ public final class GossipHub implements MeshGossip {
     }
   }
 
-  /** Returns this peer's present values. Leaves out a value that is not finite or that fails. */
+  /** Returns this peer's current contributions to aggregates. Leaves out a value if it is not finite or its supplier throws an exception. */
   Map<String, Double> contributions() {
     Map<String, Double> values = new HashMap<>();
     contributions.forEach(

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports peers that send messages which no correct peer of this mesh sends. Each message lowers
+ * Reports peers whose messages violate a protocol. Each such message lowers
  * the sender's reputation. The log and the events name a sender at most once in {@link #QUIET}.
  * Used by one actor.
  */

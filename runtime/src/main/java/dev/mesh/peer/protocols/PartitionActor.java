@@ -30,8 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hosts {@link PartitionJudge}: gives it the failure detector's results and the cluster's members,
- * and publishes its verdict. Where the mesh manages the cluster, this actor also removes the
- * members that the majority has lost. Otherwise, the application's downing provider does that.
+ * and publishes its verdict. If the mesh manages the cluster, this actor also removes the members that the majority can no longer reach. Otherwise, the application's downing provider does that.
  */
 public final class PartitionActor extends AbstractBehavior<PartitionActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionActor.class);
@@ -67,7 +66,7 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
   private PartitionJudged published = PartitionJudged.NOT_JUDGED;
   private boolean settled;
 
-  /** The members removed last. The cluster takes a moment to remove them; one event is enough. */
+  /** The most recently removed members. The cluster takes a moment to remove them, and this set prevents duplicate events in the meantime. */
   private Set<PeerId> removed = Set.of();
 
   /**

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class PeerMetadata {
   private static final Logger LOG = LoggerFactory.getLogger(PeerMetadata.class);
 
-  // Lists are texts with one line for each peer.
+  // The metadata keys. A list of peers is stored as text, with one line for each peer.
   private static final String PROMISE = "promise";
   private static final String FORGOTTEN = "forgotten";
   private static final String CONTACTS = "contacts";
@@ -51,8 +51,7 @@ public final class PeerMetadata {
   }
 
   /**
-   * Returns the id of this peer. A new folder gets a new id. So does the folder of a peer that has
-   * lost its place: its replicas are erased, and it joins its mesh as a newcomer.
+   * Returns the id of this peer. A new folder gets a new id. So does the folder of a peer that has lost its place in the mesh: its replicas are erased, and it joins its mesh as a newcomer.
    *
    * @param name the first part of a new id
    */
@@ -83,7 +82,7 @@ public final class PeerMetadata {
     return next;
   }
 
-  /** Returns the stamp of the folder; 0 for a new one. */
+  /** Returns the folder's stamp, a growing number that reveals an old copy of the folder; 0 for a new folder. */
   public long stamp() {
     return number(STAMP);
   }

@@ -25,7 +25,7 @@ public record ProtocolSettings(
    * The settings with which a peer finds its mesh.
    *
    * @param meshName the name that all peers of the mesh are started with
-   * @param expect how many peers found the mesh together; 0: this peer joins an existing mesh
+   * @param expect how many peers create the mesh together; 0: this peer joins an existing mesh
    * @param contactTimeout silence after which a contact counts as unreachable
    */
   public record Discovery(String meshName, int expect, Duration contactTimeout) {}
@@ -50,7 +50,7 @@ public record ProtocolSettings(
         mesh.sub("reputation").fraction("distrust-below"));
   }
 
-  /** Reads a name that a person gives, such as that of a zone. */
+  /** Reads a user-chosen name, such as the name of a zone. */
   public static String name(CheckedConfig mesh, String key) {
     return mesh.text(key, "[A-Za-z0-9._-]{1,40}", "1 to 40 letters, digits, '.', '_' or '-'");
   }

@@ -110,7 +110,7 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
     return this;
   }
 
-  /** Credits the peers that answer this peer's own pings. */
+  /** Raises the reputation of the peers that answer this peer's own pings. */
   private void countHeartbeats() {
     Duration timeout = peer.settings().heartbeat().timeout();
     for (PeerObservation seen : healthReport.observations()) {

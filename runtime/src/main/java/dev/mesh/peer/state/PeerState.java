@@ -157,12 +157,12 @@ public final class PeerState {
     return ofIncarnation <= stopping.getOrDefault(peer, Long.MIN_VALUE);
   }
 
-  /** Returns the cluster members that this peer reaches, by the latest judgement. */
+  /** Returns the cluster members that this peer reaches, according to the partition judge's latest result. */
   public Set<PeerId> reachable() {
     return partition.reachable();
   }
 
-  /** Returns what each peer says of itself, this one included, in the order of ids. */
+  /** Returns the facts that each peer publishes about itself, in the order of peer ids. Includes this peer. */
   public List<PeerFacts> facts() {
     SortedFacts sorted = sortedFacts;
     HashTree<PeerFacts> latest = facts;

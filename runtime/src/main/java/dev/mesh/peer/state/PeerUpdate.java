@@ -37,7 +37,7 @@ public sealed interface PeerUpdate {
   }
 
   /**
-   * The partition judge has judged.
+   * The {@link PartitionJudge} has a new result.
    *
    * @param side the largest set of registered peers that all hear each other ({@link
    *     PartitionJudge#side})

@@ -22,7 +22,7 @@ public final class PeerUpdates {
   private final List<Subscriber> subscribers = new ArrayList<>();
 
   /**
-   * Creates the updates of a peer about which nothing is known yet.
+   * Creates an instance for a peer about which nothing is known yet.
    *
    * @param diskFullReason returns why the peer's disk takes no writes; empty if it takes them
    */

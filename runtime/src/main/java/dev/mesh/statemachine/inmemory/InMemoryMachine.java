@@ -19,7 +19,7 @@ import java.util.concurrent.Executor;
 /**
  * Keeps a group's state in memory, in an application's {@link ReplicatedMachine}. Applying a
  * command writes nothing. Instead, the whole state is stored when the log has become long. After a
- * restart, the machine applies the entries after the stored state again. Other replicas get the
+ * restart, the machine loads the stored state and replays the later entries. Other replicas get the
  * stored state and the same entries: the log is never compacted beyond the stored state.
  */
 public final class InMemoryMachine implements StateMachine {
@@ -140,8 +140,7 @@ public final class InMemoryMachine implements StateMachine {
   /**
    * Writes the state into memory, on the caller's thread, and then stores it in the background.
    * Does so only if the commands applied since the last snapshot add up to at least that snapshot's
-   * size, so that a large state is not written again and again. A pressing request skips this
-   * check.
+   * size, so that a large state is not written again and again. This check is skipped if {@code pressing} is true.
    */
   @Override
   public void requestSnapshot(boolean pressing) {

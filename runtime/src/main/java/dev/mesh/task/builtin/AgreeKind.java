@@ -28,13 +28,11 @@ import java.util.function.Consumer;
 
 /**
  * Verified execution: submits a run for each of several different peers, and compares their
- * results. The handler looks at the runs from time to time, and holds no slot in between. It waits
- * for no single run, because a faulty peer may never finish.
+ * results. The handler checks the runs from time to time, and holds no slot in between. It never waits for one particular run, because a faulty peer may never finish.
  */
 public final class AgreeKind implements TaskHandler {
   /**
-   * Each look and each pause is a durable step, of which a task has 1,000. These looks take more
-   * than a day.
+   * The maximum number of checks of the runs. Each check and each pause is a durable step, and a task may have only 1,000 steps. With their pauses, this many checks take more than a day.
    */
   private static final int MAX_LOOKS = 480;
 
@@ -42,7 +40,7 @@ public final class AgreeKind implements TaskHandler {
   private static final double LONGEST_PAUSE_MILLIS = 300_000;
   private static final double PAUSE_GROWTH = 1.25;
 
-  /** Once there is a result, the other runs get this many more pauses to show dissent. */
+  /** Once enough runs agree, the handler waits up to this many more pauses for the other runs, to detect differing results. */
   private static final int GRACE_PAUSES = 8;
 
   private static final long GRACE_PAUSE_MILLIS = 250;
@@ -67,7 +65,7 @@ public final class AgreeKind implements TaskHandler {
   @Override
   public CompletionStage<byte[]> handle(TaskContext context) throws Exception {
     VerifiedTask task = VerifiedTask.of(context);
-    // The random part keeps other tasks from being taken for runs of this one.
+    // The random part keeps other tasks from being mistaken for runs of this task.
     String prefix =
         context.step(
             "name",

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The runs of a verified task at one moment. A peer has one voice, even if it has taken over the
+ * The runs of a verified task at one moment. Each peer counts only once, even if it has taken over the
  * run of another peer.
  */
 record ComparedRuns(Agreement rule, List<TaskView> runs) {
@@ -40,7 +40,7 @@ record ComparedRuns(Agreement rule, List<TaskView> runs) {
   }
 
   /**
-   * Returns whether a run is missing. It is submitted only when the peers of all earlier runs are
+   * Returns whether another run should be submitted now. A missing run is submitted only when the peers of all earlier runs are
    * known.
    */
   boolean needsAnother() {

@@ -31,7 +31,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Tells a URL that a task has ended: posts {@code {"id", "kind", "status"}}. The header {@value
+ * Notifies a URL that a task has ended: posts {@code {"id", "kind", "status"}}. The header {@value
  * #SIGNATURE} has the HMAC-SHA256 of the body in hexadecimal, with the configured secret as its
  * key. Every answer but a status of 200 to 299 is a failure, after which the mesh tries again.
  */
@@ -58,7 +58,7 @@ public final class NotifyKind implements TypedHandler<Notification> {
     if (refusal.isPresent()) {
       throw new PermanentFailure(refusal.get().getMessage());
     }
-    // The mesh may have forgotten the task before the URL can be reached.
+    // A step stores the body, because the mesh may drop the ended task before the URL answers.
     byte[] body = input.task().step("body", () -> body(call.task()));
     HttpRequest request =
         HttpRequest.newBuilder(call.url())

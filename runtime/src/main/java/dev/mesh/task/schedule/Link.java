@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A task that waits in the ledger for the next time of a schedule.
+ * One link in the chain of tasks that runs a schedule: a task that waits in the ledger until the next scheduled time.
  *
  * @param chain the chain that it belongs to
  * @param latest the id of the latest task that the schedule has made
@@ -16,7 +16,7 @@ record Link(String schedule, long chain, Instant time, Optional<String> latest) 
   /** A link must survive temporary failures: without it, the schedule would end. */
   private static final int RETRIES = Task.MAX_RETRIES;
 
-  /** Returns the task. Its id names the chain and the time, so there is only one for each time. */
+  /** Returns the task. Its id names the chain and the time, so there is only one task for each scheduled time. */
   Task task() {
     return Task.of(ScheduleKind.NAME, this)
         .id(idPrefix(schedule, chain) + time)

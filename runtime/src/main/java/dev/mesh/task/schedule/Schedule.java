@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param task the task to run each time. Its id is replaced by the name of the schedule and the
  *     time. Its deadline moves with each run, so that every run has the same amount of time
  * @param missed what happens to runs that were due while the mesh was down
- * @param overlap what happens while the task of an earlier time has not ended
+ * @param overlap what happens if a run is due while the previous run has not ended
  */
 public record Schedule(
     String name, String when, ZoneId zone, Task task, Missed missed, Overlap overlap) {
@@ -60,7 +60,7 @@ public record Schedule(
     return new Schedule(name, when, ZoneId.of("UTC"), task, Missed.LATEST, Overlap.ALLOW);
   }
 
-  /** Returns the first time after {@code time}; empty if there is none. */
+  /** Returns the first scheduled time after {@code time}; empty if there is none. */
   public Optional<Instant> next(Instant time) {
     return Times.parse(when, zone).after(time);
   }

@@ -21,14 +21,13 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * The built-in kind of task that runs the schedules. Each such task waits in the ledger until its
- * scheduled time. The task then submits the task for the next time, and after that the task that
- * the user wants. Both ids are derived from the scheduled times, so it does no harm if this handler
+ * scheduled time. It then submits two tasks: first its successor, which waits for the next scheduled time, and then the user's task. Both ids are derived from the scheduled times, so it does no harm if this handler
  * runs twice. The chain ends when the schedule is removed or replaced.
  */
 public final class ScheduleKind implements TaskHandler {
   public static final String NAME = "schedule";
 
-  /** A time of a schedule counts as missed after this delay. */
+  /** A scheduled time counts as missed after this delay. */
   private static final Duration LATE = Duration.ofMinutes(1);
 
   private final Tasks tasks;
@@ -51,7 +50,7 @@ public final class ScheduleKind implements TaskHandler {
     return CompletableFuture.completedStage(result.getBytes(UTF_8));
   }
 
-  /** Makes the tasks for a time of a schedule, and returns a text that says what it has done. */
+  /** Submits the tasks for one scheduled time, and returns a description of what was done. */
   String run(Link link) throws Exception {
     Optional<StoredSchedule> schedule =
         get(schedules.find(link.schedule())).filter(it -> it.chain() == link.chain());

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The schedules of the mesh. The mesh submits one task for each time of a schedule, even if peers
+ * The schedules of the mesh. The mesh submits one task for each scheduled time, even if peers
  * fail. The task's id is the schedule's name, a colon and the time. To run a callback at set times,
  * register a handler and schedule a task of its kind. Thread-safe.
  */
@@ -77,7 +77,7 @@ public final class Schedules {
         .thenApply(done -> next);
   }
 
-  /** Returns whether a task of the chain is open. Somebody may have cancelled it. */
+  /** Returns whether the schedule's chain of tasks (see {@link ScheduleKind}) still has an open task. Somebody may have cancelled that task. */
   private CompletionStage<Boolean> isAlive(String name, long chain, List<TaskStatus> statuses) {
     if (statuses.isEmpty()) {
       return CompletableFuture.completedStage(false);
@@ -93,7 +93,7 @@ public final class Schedules {
   }
 
   /**
-   * Stores a schedule, submits the task that waits for its first time, and notes that this is done.
+   * Stores a schedule, submits the task that waits for the first scheduled time, and marks the schedule as started.
    */
   private CompletionStage<?> start(String name, StoredSchedule schedule, Instant first) {
     Link link = new Link(name, schedule.chain(), first, Optional.empty());
@@ -117,7 +117,7 @@ public final class Schedules {
                     : CompletableFuture.failedStage(failure));
   }
 
-  /** Removes a schedule, and returns whether it existed. Tasks of earlier times go on. */
+  /** Removes a schedule, and returns whether it existed. Runs that were already submitted continue. */
   public CompletionStage<Boolean> remove(String name) {
     return memory.delete(Task.checkSchedule(name));
   }

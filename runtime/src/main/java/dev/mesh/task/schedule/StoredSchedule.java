@@ -72,7 +72,7 @@ record StoredSchedule(
     return new StoredSchedule(ofChain, true, when, zone, missed, overlap, job);
   }
 
-  /** Returns whether this schedule has started, and does the same as another one. */
+  /** Returns whether this schedule has started, and has the same definition as {@code other}. */
   boolean alreadyDoes(StoredSchedule other) {
     return equals(other.started(chain));
   }

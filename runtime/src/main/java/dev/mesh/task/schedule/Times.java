@@ -18,11 +18,11 @@ final class Times {
   private static final String EVERY = "every ";
   private static final Duration SHORTEST = Duration.ofSeconds(1);
 
-  /** Returns the first time after another one. */
+  /** Returns the first scheduled time after a given instant. */
   private final Function<Instant, Optional<Instant>> next;
 
   /**
-   * Returns a time of the schedule at or shortly before another time; it need not be the latest.
+   * Returns a scheduled time at or shortly before a given instant, but not necessarily the latest such time.
    */
   private final Function<Instant, Optional<Instant>> before;
 
@@ -79,7 +79,7 @@ final class Times {
   }
 
   /**
-   * Returns the latest time up to {@code now}.
+   * Returns the latest scheduled time up to {@code now}.
    *
    * @param due one of the times, not after {@code now}
    */

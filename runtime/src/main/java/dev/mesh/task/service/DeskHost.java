@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Hosts the ledger's {@link Desk} while this peer's replica leads: proposes the desk's entries to
+ * Hosts the ledger's {@link Desk}, the scheduler of all tasks, while this peer's replica leads: proposes the desk's entries to
  * the log, and passes committed entries back. Used only on the event loop.
  */
 final class DeskHost implements LeaderService {
@@ -141,7 +141,7 @@ final class DeskHost implements LeaderService {
       proposing &= !isCurrent();
     }
 
-    /** Keeps the entry for the next turn. */
+    /** Keeps the refused entry, to propose it again in the next turn of the {@link TaskNode}. */
     @Override
     public void refused() {
       if (isCurrent()) {

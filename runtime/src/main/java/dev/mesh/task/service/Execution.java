@@ -30,7 +30,7 @@ final class Execution implements TaskContext, Runnable {
   private static final int MAX_PROGRESS = 200;
   private static final int MAX_ERROR = 2_000;
 
-  /** The award to run, with parts of its task. */
+  /** A task that was awarded to this peer, with its kind and deadline. */
   record Run(AwardedTask award, String kind, long deadline) {
     AwardId id() {
       return new AwardId(award.id(), award.token());

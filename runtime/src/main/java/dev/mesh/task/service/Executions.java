@@ -55,7 +55,7 @@ public final class Executions implements AutoCloseable {
    * @param slots the number of handlers that run at once; each has a thread, so it may block
    * @param maxResult the maximum size of a result, in bytes
    * @param log records each start
-   * @param tasks returns the tasks of the mesh, for handlers that run others
+   * @param tasks returns the tasks of the mesh, for handlers that run other tasks
    */
   public Executions(
       Handlers handlers,
@@ -128,7 +128,7 @@ public final class Executions implements AutoCloseable {
     open.remove(run);
   }
 
-  /** Returns the innermost frames of a task's handler; empty if the handler does not run here. */
+  /** Returns the innermost stack frames of a task's handler; empty if the handler does not run here. */
   public List<String> stackOf(String task) {
     return open.values().stream()
         .filter(it -> it.id().equals(task))

@@ -36,7 +36,7 @@ import java.util.function.Function;
 final class MeshClaims implements TaskClaims {
   private static final Set<TaskStatus> HELD = EnumSet.of(TaskStatus.AWARDED, TaskStatus.RUNNING);
 
-  /** The states of a task after a failure. */
+  /** The possible states of a task after a failed attempt. */
   private static final Set<TaskStatus> FAILED = EnumSet.of(TaskStatus.QUEUED, TaskStatus.FAILED);
 
   private final LedgerClient ledger;
@@ -202,7 +202,7 @@ final class MeshClaims implements TaskClaims {
             how == Outcome.SUCCESS ? EnumSet.of(TaskStatus.COMPLETED) : FAILED)
         .thenApply(
             task -> {
-              renewSession(task); // for the program's other tasks
+              renewSession(task); // the program may hold other tasks under this session
               return TaskViews.of(task, true);
             });
   }
@@ -210,7 +210,7 @@ final class MeshClaims implements TaskClaims {
   /**
    * Sends a call about a claimed task.
    *
-   * @param expected the states of the task that show that the call took effect
+   * @param expected the call has taken effect if the task is in one of these states
    */
   private CompletionStage<Answer.TaskView> change(
       long token, Function<Long, Call> make, Set<TaskStatus> expected) {

@@ -89,7 +89,7 @@ public final class MeshTasks implements Tasks {
     return open(task, true, Optional.empty()).thenApply(answer -> result(found(answer)));
   }
 
-  /** Returns the task that calls the URL of {@code task} after its end, if it has one. */
+  /** Returns the notification task that calls the {@code notifyUrl} after {@code task} has ended; empty if there is no such URL. */
   private static Optional<Task> notification(Task task) {
     return task.relations().notifyUrl().map(url -> new Notification(task.id(), url).toTask());
   }

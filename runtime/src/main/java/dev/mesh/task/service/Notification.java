@@ -4,7 +4,7 @@ import dev.mesh.task.Task;
 import java.net.URI;
 
 /**
- * The payload of a task that tells a URL that another task has ended.
+ * The payload of a notification task, which reports the end of another task to a URL.
  *
  * @param task the id of the other task
  */
@@ -12,7 +12,7 @@ public record Notification(String task, URI url) {
   /** The kind of these tasks. */
   public static final String KIND = "notify";
 
-  /** Returns the task, which waits in the ledger until the other one has ended. */
+  /** Returns the notification task, which waits in the ledger until the other task has ended. */
   Task toTask() {
     return Task.of(KIND, this)
         .id(task + Task.NOTIFY_SUFFIX)

@@ -38,7 +38,7 @@ final class PendingCalls {
     callers.execute(() -> call.completeExceptionally(reason));
   }
 
-  /** Returns the calls whose callers still wait, and notes that these are sent now. */
+  /** Returns the calls whose callers still wait, and marks these calls as sent. */
   List<Call> beginAttempts(List<Call> next) {
     return next.stream()
         .filter(

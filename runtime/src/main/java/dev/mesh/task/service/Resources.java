@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Measures the free processor time and heap. Thread-safe. */
 public final class Resources {
-  /** Smaller changes of the load are not shown, because other peers hear of every change. */
+  /** Load changes up to this size are ignored, because every reported change is sent to other peers. */
   private static final double TOLERANCE = 0.2;
 
   /** The load is the mean over at least this time. */
@@ -39,7 +39,7 @@ public final class Resources {
     return inTenths(Math.min(1 - busy.orElse(0), freeHeap()));
   }
 
-  /** Rounds a share, because other peers hear of every change. */
+  /** Rounds a share to tenths, because every reported change is sent to other peers. */
   private static double inTenths(double share) {
     return Math.round(share * 10) / 10.0;
   }

@@ -49,7 +49,7 @@ final class RunSteps implements DurableSteps {
 
   /** Stores steps in the ledger. */
   interface Store {
-    /** Takes a finished step. {@link RunSteps#stored} tells when the ledger has it. */
+    /** Takes a finished step. {@link RunSteps#stored} is called once the ledger has stored the step. */
     void add(Step step);
 
     /** Sends the steps that were added, because the handler waits for them. */
@@ -270,7 +270,7 @@ final class RunSteps implements DurableSteps {
     }
   }
 
-  /** Returns the ledger's time, or a little less. */
+  /** Estimates the current time on the ledger's clock. The estimate may be slightly behind. */
   private long now() {
     return award.at() + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - receivedAt);
   }

@@ -38,7 +38,7 @@ sealed interface TaskFrame {
   /** The reply of a peer that does not lead the ledger, with the leader that it knows. */
   record NotLeading(Optional<PeerId> leader) implements TaskFrame {}
 
-  /** The size of a part, apart from its last item. */
+  /** The size at which a frame is split into parts. The last item of a part may go beyond this size. */
   int PART_BYTES = 256 * 1024;
 
   /** The approximate size of an item without its payload or result. */
@@ -129,7 +129,7 @@ sealed interface TaskFrame {
     return answer instanceof Answer.Found found ? found.task().bytes() : 0;
   }
 
-  /** Splits a list after each {@link #PART_BYTES}. An empty list is one part. */
+  /** Splits a list into parts of about {@link #PART_BYTES} bytes. An empty list is one part. */
   private static <T> List<List<T>> split(List<T> items, ToIntFunction<T> bytes) {
     List<List<T>> parts = new ArrayList<>(1);
     int first = 0;

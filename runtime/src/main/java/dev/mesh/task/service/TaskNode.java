@@ -42,9 +42,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the cores of this peer for tasks: the calls of its applications, its worker, and the desk
- * while this peer's replica leads the ledger. It runs on the event loop of the groups. Every event
- * schedules a turn if none is pending. A turn processes all events since the last one, so that many
+ * Runs this peer's state machines for tasks: one for the calls of its applications, the {@link Worker}, and the {@link Desk}. The desk schedules all tasks, and exists only while this peer's replica leads the ledger. The node runs on the event loop of the groups. Every event
+ * schedules a turn if none is pending. A turn processes all events since the previous turn, so that many
  * tasks share messages and log entries.
  *
  * <p>Methods that other threads may call are marked with "any thread".
@@ -224,7 +223,7 @@ public final class TaskNode {
 
   private void tick() {
     ticking = false;
-    processInbox(); // starts of handlers do not wake the loop, and belong in the next report
+    processInbox(); // picks up handler starts for the next report; they do not wake the loop
     WorkerLiveness present = peer.present().get();
     worker.tick(now());
     calls.tick(now());
@@ -325,7 +324,7 @@ public final class TaskNode {
     }
   }
 
-  /** Tells a new leader all that it has to know of this peer. */
+  /** Sends a new leader this peer's open calls and the state of its worker. */
   private void introduce() {
     calls.leaderChanged(now());
     worker.leaderChanged(now());
@@ -345,8 +344,7 @@ public final class TaskNode {
   }
 
   /**
-   * Returns whether this peer must look for the leader: it knows none, or the known leader is not
-   * live and this peer has no replica that would report the next leader.
+   * Returns whether this peer must look for the leader. It must if it knows no leader. It also must if the known leader is not live, unless a local replica will report the next leader.
    */
   private boolean mustSeekLeader(WorkerLiveness present) {
     Optional<PeerId> known = leader.get();
@@ -401,7 +399,7 @@ public final class TaskNode {
 
   /** Reports the results and progress of runs to the worker. */
   private final class Runs implements Executions.Listener {
-    /** Does not wake the loop: short runs end before anybody asks for them. */
+    /** Does not wake the loop: short runs end before anybody needs to know that they have started. */
     @Override
     public void started(AwardId run) {
       inbox.add(() -> worker.started(run, now()));

@@ -26,7 +26,7 @@ public record TaskSettings(
     Optional<Path> executionLog) {
   private static final int MIB = 1 << 20;
 
-  /** A peer with tasks counts as lost after this time of absence. */
+  /** A peer with tasks counts as lost when it has been absent for this long. */
   private static final long LOST_AFTER_MILLIS = 2_000;
 
   /**

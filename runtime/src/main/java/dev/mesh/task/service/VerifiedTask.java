@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 public record VerifiedTask(Terms terms, Bytes payload) {
   public static final String KIND = "agree";
 
-  /** The handler fails, and is tried again, if the ledger does not answer it. */
+  /** The retries of the wrapping task, whose handler fails if the ledger does not answer. */
   private static final int RETRIES = 10;
 
   /** The conditions that each run takes from the original task. */
@@ -58,7 +58,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
     return terms.peer().agreement().orElseThrow();
   }
 
-  /** Returns one run, for a peer that has none yet. */
+  /** Returns the task for one run. The task avoids the peers in {@code taken}, which already have a run. */
   public Task run(String id, Set<PeerId> taken, Optional<Instant> deadline) {
     List<String> avoided =
         Stream.concat(terms.peer().avoided().stream(), taken.stream().map(PeerId::value))

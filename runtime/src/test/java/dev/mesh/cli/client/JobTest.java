@@ -66,7 +66,7 @@ class JobTest {
   }
 
   @Test
-  void doesNotSubmitAgainWithoutPatience() {
+  void doesNotSubmitAgainIfTheRetryTimeIsZero() {
     first.fakeTasks().failWith(new TasksException(TasksException.Code.TOO_MUCH, "later"), 7);
     new Job(client(Duration.ZERO), Duration.ZERO, record).run(tasks(10));
     assertEquals(3, record.ended.size());
@@ -115,7 +115,7 @@ class JobTest {
   }
 
   @Test
-  void failsWithoutPeersWhenItsPatienceIsOver() {
+  void failsWithoutPeersWhenTheRetryTimeIsOver() {
     Iterator<ObjectNode> tasks =
         IntStream.range(0, 2 * Job.MAX_OPEN)
             .mapToObj(

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Streams that are secured as Pekko's remoting is. There are two certificates, each its own issuer:
+ * Tests streams that use TLS in the same way as Pekko's remoting. There are two self-signed certificates:
  * the mesh's, and a stranger's.
  */
 class LinkTlsTest {
@@ -124,7 +124,7 @@ class LinkTlsTest {
     assertRefused(LinkTls.NONE);
   }
 
-  /** Asserts that a peer with this security is refused, and that none of its messages arrives. */
+  /** Asserts that a peer with these TLS settings is refused, and that none of its messages arrives. */
   private void assertRefused(LinkTls caller) {
     LinkEndpoints.Endpoint a = endpoints.open(A, LinkEndpoints.MESH, 0, caller);
     LinkEndpoints.Endpoint b = endpoints.open(B, LinkEndpoints.MESH, 0, tls(ours, ours));

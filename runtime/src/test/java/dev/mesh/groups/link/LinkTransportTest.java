@@ -161,7 +161,7 @@ class LinkTransportTest {
     a.send(B, heartbeat(1));
     await().until(() -> b.received.size() == 1);
     AtomicInteger resolved = new AtomicInteger(a.resolved.size());
-    // A busy machine may miss the heartbeats of one pause.
+    // Try several pauses, because a busy machine may miss heartbeats and reconnect.
     await("a pause of twice the idle time-out without a new connection")
         .pollInterval(Duration.ofMillis(4500))
         .until(() -> resolved.getAndSet(a.resolved.size()) == a.resolved.size());

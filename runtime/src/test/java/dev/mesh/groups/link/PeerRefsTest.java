@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that messages reach actors although other peers may know their address early. */
+/** Tests that messages reach an actor even if other peers knew its address before it started. */
 class PeerRefsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final Config CONFIG =

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The discovery of one peer; the test plays the other one, in another actor system. */
+/** Tests the discovery actor of one peer. The test plays a second peer, in another actor system. */
 class DiscoveryActorTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final int VERSION = Hello.PROTOCOL_VERSION;
@@ -152,7 +152,7 @@ class DiscoveryActorTest {
     assertRefused();
   }
 
-  /** A refused peer is not learned, but it gets an answer, so that it can report the reason. */
+  /** Checks that a refused peer is not added to the known peers, but still gets an answer, so that it can report the reason. */
   private void assertRefused() {
     assertEquals(
         new Seen(OTHER, ReputationEvent.REFUSED_MESSAGE, 1), seen.receiveMessage(PATIENCE));
@@ -187,7 +187,7 @@ class DiscoveryActorTest {
   }
 
   @Test
-  void believesOnlyThatARegisteredPeerEndsItsPresentRun() {
+  void acceptsAStopNoticeOnlyForTheCurrentIncarnationOfARegisteredPeer() {
     PeerId stranger = new PeerId("stranger");
     refs.learn(new Contact(stranger, 1, "stranger:1"));
     refs.learn(new Contact(OTHER, 7, address(otherKit)));

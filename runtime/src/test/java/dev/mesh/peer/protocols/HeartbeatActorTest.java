@@ -43,7 +43,7 @@ class HeartbeatActorTest {
   private static final PeerId B = new PeerId("b");
   private static final PeerId C = new PeerId("c");
 
-  /** So long that a busy machine does not pause for it. */
+  /** Longer than any pause that is expected on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private static final Config CONFIG =

@@ -9,7 +9,7 @@ import dev.mesh.protocols.PeerId;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** Creates the context of a peer of which a test runs a single actor. */
+/** Creates a peer's context for tests that run only one of the peer's actors. */
 final class TestPeer {
   private TestPeer() {}
 

@@ -132,7 +132,7 @@ class InMemoryMachineTest {
   }
 
   @Test
-  void storesALargeStateForFewCommandsIfPressing() {
+  void storesALargeStateForFewCommandsIfUrgent() {
     countMany("a");
     save();
     count(machine, "little");

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** Plays the ledger: runs the tasks that wait for the times of a schedule. */
+/** Tests schedules. A schedule is a chain of tasks ("links"), each of which waits for one scheduled time. The test takes the role of the ledger and runs these tasks. */
 class ScheduleKindTest {
   private final FakeTasks tasks = new FakeTasks(Map.of("echo", Task::payload));
   private Instant now = Instant.parse("2026-01-01T00:30:00Z");
@@ -72,7 +72,7 @@ class ScheduleKindTest {
   }
 
   @Test
-  void afterAPauseTheTaskRunsOnceForEachTimeOrNotAtAll() throws Exception {
+  void afterAPauseRunsTheLatestOrAllOrNoneOfTheMissedTimes() throws Exception {
     put(hourly("echo"));
     run(1, "05:30:00");
     assertEquals(List.of(5), made());

@@ -144,7 +144,7 @@ class DurableStepsTest {
   }
 
   @Test
-  void aChangedHandlerMeetsOldTasksWithAnErrorOrANamedBranch() throws Exception {
+  void aChangedHandlerFailsOldTasksUnlessItBranchesByVersion() throws Exception {
     Body first =
         task -> {
           task.step("old", record("old"));

@@ -31,11 +31,9 @@ public sealed interface DirectoryCommand {
   }
 
   /**
-   * Founds the mesh. Refused if the mesh was already founded with another number of sliced groups,
-   * because that number is fixed.
+   * Founds the mesh. Refused if the mesh was already founded with a different number of sliced groups (the groups among which the data is divided). That number can never change.
    *
-   * @param directory the first directory: version 0, with group 0, all groups that share the
-   *     slices, and the group of the ledger
+   * @param directory the first directory: version 0, with group 0, all sliced groups, and the group of the task ledger
    */
   record FoundMesh(Directory directory) implements DirectoryCommand {
     static final int KIND = 1;
@@ -48,8 +46,7 @@ public sealed interface DirectoryCommand {
 
   /**
    * Adds a peer to the registry, or updates the address and zone of a registered peer. Registering
-   * again does not cancel a {@link Leave}. A new peer with the name and address of a registered one
-   * replaces it: the registered peer has lost its disk.
+   * again does not cancel a {@link Leave}. If a new peer has the name and address of a registered peer, the registered peer must have lost its disk, and the new peer replaces it.
    *
    * @param address {@code host:port} of the peer's remoting, at most 255 characters
    * @param zone at most 255 characters
@@ -175,7 +172,7 @@ public sealed interface DirectoryCommand {
       DirectoryCommand decoded = decode(in.u8(), in);
       in.end();
       return decoded;
-    } catch (IllegalArgumentException e) { // thrown by an id or a membership
+    } catch (IllegalArgumentException e) { // an id or a membership is invalid
       throw new MalformedException(e.getMessage());
     }
   }

@@ -14,7 +14,7 @@ import java.util.UUID;
 final class ActorState {
   private static final UUID NONE = new UUID(0, 0);
 
-  /** The number of claims so far, which is the epoch of the last claim. */
+  /** The current epoch. Each {@link JournalCommand.Claim} raises it by 1 and so fences earlier writers. */
   long epoch;
 
   /** The nonce of the last claim. */
@@ -32,7 +32,7 @@ final class ActorState {
   /** All events up to this one are deleted. At most {@link #highestSeqNr}. */
   long deletedTo;
 
-  /** The first sequence number of the oldest run that is still in the {@link CommitOrder}. */
+  /** The first sequence number of the oldest run (the events of one append) that is still in the {@link CommitOrder}. */
   long firstRun = 1;
 
   /** The first sequence number of the last append, which ended at {@link #highestSeqNr}. */
@@ -80,7 +80,7 @@ final class ActorState {
     return state;
   }
 
-  /** Decodes a stored state, which is null for an actor that was never claimed. */
+  /** Decodes a stored state. {@code stored} is null for an actor that was never claimed. */
   static ActorState ofStored(Bytes stored) {
     return stored == null ? new ActorState() : decode(stored);
   }

@@ -61,7 +61,7 @@ final class ActorStates {
     }
   }
 
-  /** Notes that the flushed changes are in this write. */
+  /** Notes that the flushed changes are in the write numbered {@code writeNumber}. */
   void onCommitted(long writeNumber) {
     for (String id : changed) {
       cached.get(id).writeNumber = writeNumber;

@@ -9,7 +9,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * The events of a group in the order in which they were committed, for queries by slices. Each
+ * The events of a group in the order in which they were committed, for Pekko's {@code eventsBySlices} queries. Each
  * event has a commit number, counted from 1 in its group. The numbers are the same at every replica
  * and are never used again.
  *

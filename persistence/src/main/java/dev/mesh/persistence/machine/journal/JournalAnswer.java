@@ -5,19 +5,18 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * The answer to a {@link JournalCommand}: its outcome and the state of the persistent actor after
- * it.
+ * The answer to a {@link JournalCommand}: its outcome and the resulting state of the persistent actor.
  *
- * @param epoch the epoch of the last claim
+ * @param epoch the epoch that began with the last {@link JournalCommand.Claim}
  * @param highestSeqNr the last event that was ever appended; 0 if there is none
  * @param deletedTo all events up to this one are deleted; 0 if none is
  */
 public record JournalAnswer(Status status, long epoch, long highestSeqNr, long deletedTo) {
-  /** The outcome of a command. The order is part of the binary form. */
+  /** The outcome of a command. Do not reorder the constants: they are encoded by position. */
   public enum Status {
     /** The command was applied, now or when it was first committed. */
     DONE,
-    /** Another recovery has claimed the persistence id since, or another actor writes to it. */
+    /** A later recovery has claimed the persistence id, or another actor writes with the same id. */
     FENCED,
     /** Other events already have these sequence numbers. */
     CONFLICT,

@@ -12,13 +12,12 @@ import java.util.zip.CRC32C;
 
 /**
  * A change of the journal, answered with a {@link JournalAnswer}. A command may be committed more
- * than once: a repetition changes nothing and gets the same answer, unless another command of the
- * same kind for the same persistence id came between.
+ * than once: a repetition changes nothing and gets the same answer. This guarantee ends once another command of the same kind is applied for the same persistence id.
  *
- * <p>Encoded as part and format (1 byte), kind (1 byte) and the fields in order.
+ * <p>The encoding is one byte for the {@code MachinePart} number and the format version, one byte for the kind of command, and then the fields in order.
  */
 public sealed interface JournalCommand {
-  /** Part 0, format 1. */
+  /** The first byte of each command: machine part 0, format version 1. */
   int FORMAT = 1;
 
   String persistenceId();
@@ -41,7 +40,7 @@ public sealed interface JournalCommand {
    * Begins the next epoch of a persistent actor. Commands that carry an earlier epoch are refused
    * from now on, so earlier writers are fenced.
    *
-   * @param nonce differs for each claim, but not for its repetitions
+   * @param nonce identifies the claim; a retry of the claim has the same nonce
    */
   record Claim(String persistenceId, UUID nonce) implements JournalCommand {
     static final int KIND = 1;
@@ -119,7 +118,7 @@ public sealed interface JournalCommand {
 
   /**
    * Stores one part of a snapshot. Parts must come in order. With its last part the snapshot
-   * becomes visible and replaces another one with the same sequence number. The next save deletes
+   * becomes visible and replaces any other snapshot with the same sequence number. The next save deletes
    * the parts of an unfinished snapshot.
    *
    * @param part numbered from 0

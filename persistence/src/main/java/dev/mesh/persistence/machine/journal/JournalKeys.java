@@ -15,11 +15,11 @@ import java.util.UUID;
  *   <li>{@code 3}, id, sequence number, save id: a complete snapshot, see {@link StoredSnapshot}
  *   <li>{@code 4}, id, sequence number, save id, part: the bytes of one part of a snapshot
  *   <li>{@code 5}, id, first sequence number: a run of the {@link CommitOrder}
- *   <li>{@code 6}, commit number of its last event: the same run
+ *   <li>{@code 6}, commit number of the run's last event: the same run
  *   <li>{@code 7}: the last commit number
  * </ul>
  *
- * In rows 2 to 5 the length of the id (2 bytes) precedes it. Numbers take 8 bytes, save ids 16 and
+ * In rows 2 to 5 the id is prefixed with its length (2 bytes). Numbers take 8 bytes, save ids 16 and
  * parts 4. {@code GroupKeys} says where a group's rows lie in the peer's store.
  */
 final class JournalKeys {

@@ -20,7 +20,7 @@ import dev.mesh.protocols.Bytes;
  * </ul>
  */
 public final class JournalMachine implements MachinePart {
-  /** The first byte of all commands, queries and keys is at most 15. */
+  /** The number of this {@link MachinePart}: the high four bits of the first byte of its commands, queries and keys. */
   private static final int NUMBER = 0;
 
   /** The maximum number of cached {@link ActorState}s, about 300 bytes each. */
@@ -113,7 +113,7 @@ public final class JournalMachine implements MachinePart {
   }
 
   /**
-   * Appends events that directly follow the last one. The first append of an epoch decides which
+   * Appends events that directly follow the last stored event. The first append of an epoch decides which
    * actor incarnation may write in that epoch. A repetition of the last append changes nothing.
    */
   private Status append(JournalCommand.Append append, ActorState actor, GroupChanges changes) {

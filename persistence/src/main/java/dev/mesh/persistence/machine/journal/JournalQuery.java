@@ -8,11 +8,10 @@ import java.util.List;
 import org.apache.pekko.persistence.typed.PersistenceId;
 
 /**
- * A query of the journal, answered by one replica. Long answers are read in pages. A page ends at
- * its limit, except that the first item is always included.
+ * A query of the journal, answered by one replica. Long answers are read in pages. A page stays within the query's limit, but always includes the first item, however large it is.
  */
 public sealed interface JournalQuery {
-  /** Part 0 of a group's machine, format 1. */
+  /** The first byte of each query: {@code MachinePart} number 0, format version 1. */
   int FORMAT = JournalCommand.FORMAT;
 
   /** Writes kind and fields. */
@@ -26,7 +25,7 @@ public sealed interface JournalQuery {
 
   /**
    * Reads the state of a persistent actor. The answer is a {@link JournalAnswer}; all its numbers
-   * are 0 if the actor was never claimed.
+   * are 0 if there was never a {@link JournalCommand.Claim} for the actor.
    */
   record State(String persistenceId) implements JournalQuery {
     static final int KIND = 1;

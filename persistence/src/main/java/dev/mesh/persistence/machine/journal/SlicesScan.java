@@ -8,9 +8,9 @@ import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads one page of events in the {@link CommitOrder} that match a query by slices. */
+/** Reads one page of the events that match a {@link JournalQuery.Slices} query, in {@link CommitOrder}. */
 final class SlicesScan {
-  /** The maximum number of runs read for one page, for queries that match little. */
+  /** The maximum number of runs (appends) read for one page. Limits the work of a query that matches few events. */
   private static final int MAX_RUNS = 4096;
 
   private final GroupView view;

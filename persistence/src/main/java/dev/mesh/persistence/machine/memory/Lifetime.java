@@ -8,7 +8,7 @@ import java.util.Optional;
  * Says when an entry is removed without a client's request.
  *
  * @param expiresAtMillis milliseconds since the epoch, or {@link MemoryCommand#NEVER}
- * @param session the session with which the entry ends, if any
+ * @param session if present, the entry is removed when this session ends
  */
 public record Lifetime(long expiresAtMillis, Optional<String> session) {
   public static final Lifetime FOR_EVER = until(MemoryCommand.NEVER);

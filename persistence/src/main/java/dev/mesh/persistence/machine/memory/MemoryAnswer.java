@@ -7,9 +7,7 @@ import dev.mesh.protocols.Bytes;
 /**
  * The answer to a {@link MemoryCommand}.
  *
- * @param number depends on command and status: the key's version after a put, a deletion or a
- *     mismatch (0 if the key does not exist); how many entries an expiry has deleted; how many keys
- *     or bytes a full memory holds; the version of a transaction's last value
+ * @param number depends on command and status. After a put, a deletion or a mismatch: the key's version (0 if the key does not exist). After an expiry: the number of deleted entries. If the memory is full: the number of keys or bytes in it. After a transaction: the version of the last value written
  * @param detail the new value of a counter, or the position of the failed comparison in a
  *     transaction; otherwise 0
  */
@@ -18,7 +16,7 @@ public record MemoryAnswer(Status status, long number, long detail) {
     this(status, number, 0);
   }
 
-  /** The outcome of a command. The order is part of the binary form. */
+  /** The outcome of a command. Do not reorder the constants: they are encoded by position. */
   public enum Status {
     DONE,
     /** The key does not have the expected version. Nothing was changed. */

@@ -10,10 +10,10 @@ import java.util.List;
  * A change of the shared memory, answered with a {@link MemoryAnswer}. The commands are not
  * idempotent, so any command that may be retried is sent in a client session.
  *
- * <p>Encoded as part and format (1 byte), kind (1 byte) and the fields in order. Names are UTF-8.
+ * <p>The encoding is one byte for the {@code MachinePart} number and the format version, one byte for the kind of command, and then the fields in order. Names are UTF-8.
  */
 public sealed interface MemoryCommand {
-  /** Part 1, format 1. */
+  /** The first byte of each command: machine part 1, format version 1. */
   int FORMAT = 0x11;
 
   /** An expected version: the key may have any version or not exist. */
@@ -153,7 +153,7 @@ public sealed interface MemoryCommand {
     }
   }
 
-  /** Deletes entries of ended sessions. An entry stays if it is no longer bound to one of them. */
+  /** Deletes entries of ended sessions. An entry stays if it is no longer bound to one of these sessions. */
   record DropOrphans(List<String> sessions, List<Due> due) implements MemoryCommand {
     static final int KIND = 6;
 
@@ -169,8 +169,7 @@ public sealed interface MemoryCommand {
   }
 
   /**
-   * Deletes entries that have expired. An entry stays if a write has extended its lifetime since it
-   * was listed.
+   * Deletes entries that have expired. An entry stays if a write has extended its lifetime after the list {@code due} was made.
    *
    * @param nowMillis the clock of the peer that sends the command; replicas read no clock
    */

@@ -17,7 +17,7 @@ import java.util.Arrays;
  *   <li>{@code 0x15}, session, namespace, key: marks an entry that ends with a session
  * </ul>
  *
- * The length of a namespace or session (2 bytes) precedes it. So entries are sorted by the bytes of
+ * Each namespace and session is prefixed with its length (2 bytes). With this layout, entries are sorted by the bytes of
  * their keys, expiries by time and changes by revision. The namespace decides which group has an
  * entry. {@code GroupKeys} says where a group's rows lie in the peer's store.
  */
@@ -77,7 +77,7 @@ final class MemoryKeys {
         ByteBuffer.allocate(first.length + nameSize(namespace, key)).put(first), namespace, key);
   }
 
-  /** Returns the first key of all bindings to a session. */
+  /** Returns the start of the key range of a session's bindings: the rows that mark the entries that end with the session. */
   static byte[] bindingsOf(String session) {
     return name(ByteBuffer.allocate(1 + nameSize(session, "")).put(BINDING), session, "");
   }

@@ -8,7 +8,7 @@ import dev.mesh.protocols.BinaryWriter;
  * can be configured differently, but all replicas must decide alike.
  *
  * @param maxKeys the maximum number of keys, over all namespaces of the group
- * @param maxBytes the maximum size of their namespaces, keys and values
+ * @param maxBytes the maximum total size of all entries, counting namespace, key and value
  */
 public record MemoryLimits(long maxKeys, long maxBytes) {
   void writeTo(BinaryWriter out) {

@@ -24,8 +24,7 @@ import java.util.function.Predicate;
  *   <li>Where a value is stored: {@link MemoryKeys}.
  *   <li>When a write is accepted: {@link #put}, {@link #delete}, {@link #add} and {@link
  *       #transact}.
- *   <li>How an entry expires or ends with its session: {@link #expire}. Until then it stays
- *       visible.
+ *   <li>How an entry expires or ends with its session: {@link #expire}. The entry stays visible until that method deletes it.
  *   <li>How reads, lists and watches are answered: {@link MemoryQueries}.
  * </ul>
  *
@@ -86,7 +85,7 @@ public final class MemoryMachine implements MachinePart {
 
   /**
    * Stores a value if the key has the expected version. A put that adds a key or bytes must also
-   * stay within its limits.
+   * stay within the {@link MemoryLimits} that it carries.
    */
   private MemoryAnswer put(MemoryCommand.Put put, GroupChanges changes) {
     byte[] row = MemoryKeys.entry(put.namespace(), put.key());
@@ -137,12 +136,12 @@ public final class MemoryMachine implements MachinePart {
     return new MemoryAnswer(answer.status(), answer.number(), sum);
   }
 
-  /** Reads ASCII only, because replicas on different JDKs may disagree about other digits. */
+  /** Parses a counter. Accepts only ASCII digits, because replicas on different JDKs may disagree about other digits. */
   private static long parseCounter(Bytes value) {
     return Long.parseLong(new String(value.toArray(), StandardCharsets.US_ASCII).trim());
   }
 
-  /** Checks all comparisons and the limits before it changes the first key. */
+  /** Applies a transaction. Checks all comparisons and the limits before changing any key. */
   private MemoryAnswer transact(Transact transaction, GroupChanges changes) {
     String namespace = transaction.namespace();
     Optional<MemoryAnswer> refusal =
@@ -247,7 +246,7 @@ public final class MemoryMachine implements MachinePart {
     return indexes;
   }
 
-  /** Stores a change for watchers under the revision of {@code next}, and drops the oldest one. */
+  /** Stores a change for watchers under the revision of {@code next}. Drops the oldest change if there are more than {@link #CHANGES_KEPT}. */
   private void recordChange(MemoryTotals next, Row change, GroupChanges changes) {
     totals = next;
     changed = true;

@@ -101,7 +101,7 @@ final class MemoryQueries {
     return new DuePage(due);
   }
 
-  /** Reads one row of each session, and jumps over its other rows. */
+  /** Lists the sessions that entries are bound to. Reads only the first row of each session. */
   private static List<String> sessions(GroupView view, MemoryQuery.Sessions query) {
     List<String> found = new ArrayList<>();
     for (int scans = 0; scans == found.size() && scans < query.limit(); scans++) {

@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A query of the shared memory, answered by one replica. Long answers are read in pages. A page
- * ends at its limit, except that the first item is always included.
+ * A query of the shared memory, answered by one replica. Long answers are read in pages. A page stays within the query's limit, but always includes the first item, however large it is.
  */
 public sealed interface MemoryQuery {
-  /** Part 1, format 1. */
+  /** The first byte of each query: {@code MachinePart} number 1, format version 1. */
   int FORMAT = MemoryCommand.FORMAT;
 
   /** Writes kind and fields. */
@@ -235,8 +234,7 @@ public sealed interface MemoryQuery {
   record ChangedKey(long revision, String namespace, String key) {}
 
   /**
-   * Changed keys, with consecutive revisions. If changes were dropped, the page begins later than
-   * asked.
+   * Changed keys, with consecutive revisions. If the oldest requested changes are no longer stored, the page begins at a later revision.
    *
    * @param more whether other changes follow
    */

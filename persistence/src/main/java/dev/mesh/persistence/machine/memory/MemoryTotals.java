@@ -9,7 +9,7 @@ import dev.mesh.protocols.Bytes;
  *
  * @param revision the number of changes so far, which is the revision of the last one
  * @param keys the number of existing keys, over all namespaces of the group
- * @param bytes the size of their namespaces, keys and values
+ * @param bytes the total size of all entries, counting namespace, key and value
  */
 public record MemoryTotals(long revision, long keys, long bytes) {
   private static final MemoryTotals NONE = new MemoryTotals(0, 0, 0);
@@ -45,7 +45,7 @@ public record MemoryTotals(long revision, long keys, long bytes) {
     return new MemoryTotals(in.i64(), in.i64(), in.i64());
   }
 
-  /** Decodes the stored totals, which are null before the first change. */
+  /** Decodes the stored totals. {@code stored} is null before the first change. */
   static MemoryTotals ofStored(Bytes stored) {
     return stored == null ? NONE : decode(stored);
   }

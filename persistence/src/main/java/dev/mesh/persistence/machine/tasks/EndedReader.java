@@ -35,7 +35,7 @@ public final class EndedReader {
   }
 
   /**
-   * Answers a call for one task.
+   * Looks up one ended task and returns the answer to {@code call}.
    *
    * @param page the page of the task, see {@link EndedTasks#pageOf}
    */

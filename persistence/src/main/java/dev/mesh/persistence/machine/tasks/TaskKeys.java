@@ -17,12 +17,12 @@ final class TaskKeys {
     return new byte[] {COUNTERS};
   }
 
-  /** Returns the key of the hashes of the ended tasks on a page. */
+  /** Returns the key of the row that holds the hashes for one page of ended tasks. */
   static byte[] hashes(int page) {
     return page(HASHES, page);
   }
 
-  /** Returns the key of the records of the ended tasks on a page. */
+  /** Returns the key of the row that holds the records for one page of ended tasks. */
   static byte[] records(int page) {
     return page(RECORDS, page);
   }
@@ -36,7 +36,7 @@ final class TaskKeys {
     return text(OPEN, task);
   }
 
-  /** Returns a key before those of all open tasks. */
+  /** Returns a key that sorts before the keys of all open tasks. */
   static byte[] firstOpen() {
     return new byte[] {OPEN};
   }
@@ -46,12 +46,12 @@ final class TaskKeys {
     return text(GROUP, name);
   }
 
-  /** Returns a key before those of all task groups and after those of all open tasks. */
+  /** Returns a key that sorts after the keys of all open tasks and before the keys of all task groups. */
   static byte[] firstGroup() {
     return new byte[] {GROUP};
   }
 
-  /** Returns a key after those of all task groups. */
+  /** Returns a key that sorts after the keys of all task groups. */
   static byte[] afterGroups() {
     return new byte[] {GROUP + 1};
   }

@@ -27,8 +27,7 @@ import java.util.concurrent.Executor;
 
 /**
  * The replicated state machine of a task ledger. The state is in memory, and the log makes it
- * durable. When the log has grown long, a checkpoint writes the changes since the last one to the
- * store, so that the log can be truncated. A task that ends before the next checkpoint therefore
+ * durable. When the log has grown long, a checkpoint stores all changes since the previous checkpoint, so that the log can be truncated. A task that ends before the next checkpoint therefore
  * never gets a row of its own.
  */
 public final class TaskMachine implements StateMachine {
@@ -141,7 +140,7 @@ public final class TaskMachine implements StateMachine {
     return new EndedReader(state.ended(), store, reads);
   }
 
-  /** Answers a {@link Call} that only reads, without the details that only the leader knows. */
+  /** Answers a read-only {@link Call}. The answer lacks the details that only the leader knows. */
   @Override
   public CompletionStage<Bytes> query(Bytes query) {
     if (installing) {

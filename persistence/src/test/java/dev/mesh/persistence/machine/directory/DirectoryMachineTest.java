@@ -277,7 +277,7 @@ class DirectoryMachineTest {
   }
 
   @Test
-  void keepsTheDirectoryOverARestart() {
+  void keepsTheDirectoryAcrossARestart() {
     apply(foundMesh(A, B));
     apply(new DirectoryCommand.CreateGroup("g"));
     machine.advance(3);

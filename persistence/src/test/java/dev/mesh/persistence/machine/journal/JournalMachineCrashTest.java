@@ -78,7 +78,7 @@ class JournalMachineCrashTest {
     return LocalGroup.open(store, GroupId.META, 2);
   }
 
-  /** Draws valid and invalid commands, and holds the expected state. */
+  /** Generates random commands, both valid and invalid, and holds the expected state. */
   private static final class RandomLog {
     private static final List<String> IDS = List.of("a", "b", "c", "d", "e");
 

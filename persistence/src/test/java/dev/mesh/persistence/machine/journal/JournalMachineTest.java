@@ -69,7 +69,7 @@ class JournalMachineTest {
   }
 
   @Test
-  void aRepeatedClaimBeginsNoOtherEpoch() {
+  void aRepeatedClaimDoesNotBeginANewEpoch() {
     UUID first = UUID.randomUUID();
     JournalCommand claim = new JournalCommand.Claim(ID, first);
     JournalAnswer answer = probe.apply(claim);

@@ -37,7 +37,7 @@ public final class LocalLog implements ReplicatedLog, AutoCloseable {
 
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
   private final StateMachine machine;
-  // Used by the thread only.
+  // Used only on the executor above.
   private final Queue<Fault> faults = new ArrayDeque<>();
 
   LocalLog(StateMachine machine) {

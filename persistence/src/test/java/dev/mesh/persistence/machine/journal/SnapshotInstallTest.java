@@ -140,7 +140,7 @@ class SnapshotInstallTest {
   }
 
   @Test
-  void anUnfinishedInstallationCanBeBegunAgain() {
+  void anUnfinishedInstallationCanBeRestarted() {
     List<Bytes> before = target.dump();
     try (SnapshotReader reader = openSnapshot()) {
       send(reader, target.machine.beginInstall(), 1000);

@@ -161,7 +161,7 @@ class MemoryLimitsTest {
     assertEquals(new MemoryTotals(totals.revision(), all.size(), bytes), totals);
   }
 
-  /** Draws a command. Its limits vary, because peers can be configured differently. */
+  /** Generates a random command. Its limits vary, because peers can be configured differently. */
   private static Bytes command(RandomGenerator random) {
     String key = "ü".repeat(1 + random.nextInt(12));
     long expected = random.nextInt(4) > 0 ? ANY : random.nextInt(40);

@@ -74,7 +74,7 @@ class MemoryMachineTest {
   }
 
   @Test
-  void keepsAKeyWithAnotherVersionThanExpectedAndReturnsThatVersion() {
+  void aVersionMismatchChangesNothingAndReturnsTheCurrentVersion() {
     long version = probe.put("k", "a");
     MemoryAnswer mismatch = new MemoryAnswer(Status.MISMATCH, version);
     assertEquals(mismatch, probe.apply(put("k", version + 1, "x")).get(0));

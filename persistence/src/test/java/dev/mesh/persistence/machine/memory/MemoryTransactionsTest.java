@@ -87,7 +87,7 @@ class MemoryTransactionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "one", "1.5", "٣", "9223372036854775807"})
-  void refusesToAddToOtherValues(String value) {
+  void refusesToAddToANonIntegerOrToOverflow(String value) {
     probe.put("k", value);
     assertEquals(
         Status.NO_COUNTER, apply(new MemoryCommand.Add(SPACE, "k", 1, NO_LIMITS)).status());

@@ -46,7 +46,7 @@ class TaskMachineTest {
   @TempDir Path folder;
   private long calls;
 
-  /** Applies the log entry that a desk writes for a call. */
+  /** Passes a call to a {@link Desk}, which turns calls into log entries, and applies the resulting entry. */
   private void apply(TaskMachine machine, Call call) {
     Desk desk =
         new Desk(

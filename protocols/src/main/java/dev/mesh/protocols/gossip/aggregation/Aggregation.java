@@ -17,11 +17,11 @@ import java.util.TreeMap;
  *
  * <p>In each round, a peer keeps half of its sums and sends the other half to a random peer. The
  * ratio of two sums therefore becomes the same everywhere, with an error that falls exponentially.
- * The mean is the ratio of sum and count. The absolute count and sum need a fixed point: one peer,
+ * The mean is the ratio of sum and count. The absolute count and sum need a reference: one peer,
  * the root, contributes a weight of 1 in total. If several peers consider themselves the root, the
  * result is corrected by their number; if no peer does, count and sum stay unknown.
  *
- * <p>Push-sum is only right while no mass is lost. A peer therefore repeats a share until it is
+ * <p>Push-sum is correct only while no part of the sums (the "mass") is lost. A peer therefore repeats each share (the half that it has sent) until it is
  * acknowledged, and a receiver counts it once. The mass of a peer that died is lost until the next
  * epoch, in which all peers start again with their current values (Jelasity, Montresor and Babaoglu
  * 2005, §4). A peer that hears of a later epoch joins it. After enough rounds to converge, the
@@ -179,7 +179,7 @@ public final class Aggregation {
       return;
     }
     if (message.epoch() > current.get().number()) {
-      // Before a restart, this peer may have contributed to this epoch.
+      // A peer that has just restarted adds nothing: it may have contributed to this epoch before.
       startEpoch(message.epoch(), hasHeard ? sample : NOTHING);
     }
     hasHeard = true;

@@ -1,6 +1,6 @@
 package dev.mesh.protocols.pbft.message;
 
-/** A message is one that no correct participant sends. */
+/** Thrown for a message that no correct participant would send. */
 public final class InvalidMessageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package dev.mesh.protocols.pbft.message;
  * The sizes of the protocol, which must be equal at all replicas. Only tests use other values than
  * {@link #USUAL}.
  *
- * @param checkpointInterval the sequence numbers from one checkpoint to the next
+ * @param checkpointInterval the distance between two checkpoints, in sequence numbers
  * @param chunkBytes the size of the parts in which a replica fetches a checkpoint's state
  */
 public record Limits(int checkpointInterval, int chunkBytes) {

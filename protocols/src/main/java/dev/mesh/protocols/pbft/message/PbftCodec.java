@@ -6,7 +6,7 @@ import dev.mesh.protocols.Bytes;
 import java.util.List;
 import java.util.function.Function;
 
-/** The binary form of messages, and the beginning of all signed content. */
+/** The binary form of messages, and the common prefix of all signed content. */
 public final class PbftCodec {
   private record Kind<M extends PbftMessage>(Class<M> type, Function<BinaryReader, M> reader) {}
 
@@ -58,8 +58,7 @@ public final class PbftCodec {
   }
 
   /**
-   * Begins signed content with protocol, group and kind, so that the signature counts for nothing
-   * else.
+   * Begins signed content with protocol, group and kind, so that the signature is not valid in any other context.
    */
   static BinaryWriter beginSigned(Bytes groupId, Class<? extends PbftMessage> type) {
     return new BinaryWriter(128).bytes(PROTOCOL).bytes(groupId).u8(TYPES.indexOf(type));

@@ -33,7 +33,7 @@ public record ReplicaSet(Bytes groupId, List<PeerId> replicas) {
     }
   }
 
-  /** Returns f + 1. At least one of so many replicas is correct. */
+  /** Returns f + 1. Any f + 1 replicas include at least one correct replica. */
   public int weakQuorum() {
     return replicas.size() / 3 + 1;
   }

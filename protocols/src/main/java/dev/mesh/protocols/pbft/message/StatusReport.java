@@ -5,7 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import java.util.Optional;
 
 /**
- * A replica's position. Each replica sends it at every tick, and the others answer with what the
+ * A report of a replica's view and progress. Each replica sends a report at every tick, and the others answer with what the
  * sender lacks.
  *
  * @param isActive whether the view has begun; false while the replica waits for the NEW-VIEW

@@ -27,8 +27,7 @@ import java.util.TreeSet;
  * @param learners members without a vote; a group has at most {@value #MAX_MEMBERS} voters and
  *     learners
  * @param incarnations the incarnation of each voter's replica, if it is not {@link
- *     #FIRST_INCARNATION}. {@link #withLearner}, {@link #withVoter} and {@link #without} drop them,
- *     because the leader adds them to each change
+ *     #FIRST_INCARNATION}. {@link #withLearner}, {@link #withVoter} and {@link #without} drop the incarnations, because the leader adds them to each change
  */
 public record Membership(
     List<PeerId> voters, List<PeerId> learners, SortedMap<PeerId, Long> incarnations) {
@@ -43,7 +42,7 @@ public record Membership(
    */
   public static final Membership NONE = new Membership(List.of(), List.of());
 
-  /** Enough for the bytes of a usual membership, and of a mark that contains it. */
+  /** A buffer size that is enough for a typical membership, or for a {@link SnapshotMark} that contains it. */
   static final int EXPECTED_BYTES = 256;
 
   private static final int FORMAT = 1;
@@ -71,7 +70,7 @@ public record Membership(
     }
   }
 
-  /** Creates a membership whose voters all have their first replica. */
+  /** Creates a membership whose voters all have {@link #FIRST_INCARNATION}. */
   public Membership(List<PeerId> voters, List<PeerId> learners) {
     this(voters, learners, Collections.emptySortedMap());
   }
@@ -126,11 +125,11 @@ public record Membership(
   }
 
   /**
-   * Returns the members that decide after an operator has declared {@code lost} peers gone for
+   * Returns the membership that applies after an operator has declared {@code lost} peers gone for
    * good.
    *
    * <p>If the remaining voters are a majority, the membership stays: they can remove the lost peers
-   * by an ordinary change. Otherwise the remaining voters decide alone. If no voter remains, the
+   * by an ordinary change. Otherwise the lost peers are dropped from the membership at once. If no voter remains, the
    * result is {@link #NONE}, because a learner may lack committed entries.
    */
   public Membership afterLossOf(Collection<PeerId> lost) {

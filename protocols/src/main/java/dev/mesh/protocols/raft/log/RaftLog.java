@@ -77,7 +77,7 @@ public final class RaftLog {
 
   /**
    * Returns whether another log, given by its last entry, is at least as up to date as this one
-   * (§5.4.1). Only then may its owner get a vote.
+   * (§5.4.1). Only then may the candidate with that log get a vote.
    */
   public boolean isCoveredBy(long otherLastIndex, long otherLastTerm) {
     return otherLastTerm > lastTerm()

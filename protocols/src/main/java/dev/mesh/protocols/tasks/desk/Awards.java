@@ -18,8 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Watches the tasks that workers hold. A worker reports each task that it has held for a while. An
- * award that its worker does not report is sent again a few times, and then goes to another worker.
+ * Watches the tasks that workers hold. A worker reports each task that it has held for a while. If a worker does not report a task, the award (the assignment of the task to the worker) is sent again a few times. Then the task goes to another worker.
  * The tasks of a lost or stopped worker are awarded to others at once. A program outside the mesh
  * loses its tasks when its session has ended.
  */
@@ -34,8 +33,7 @@ final class Awards {
   private static final int MAX_SENT = 5;
 
   /**
-   * A stopped peer gives its tasks back and sends its last results. After this time, the tasks that
-   * it still holds go to others: its last message may have reached only the previous leader.
+   * A stopped peer gives its tasks back and sends its last results. That message may have reached only the previous leader. So after this time, any tasks that the peer still holds go to other workers.
    */
   static final long STOPPED_AFTER_MILLIS = 200;
 

@@ -32,7 +32,7 @@ final class BlockedTasks {
   private final Desk desk;
   private final LedgerState state;
 
-  /** The ids of the waiting tasks, by each open predecessor. */
+  /** For each open predecessor, the ids of the tasks that wait for it. */
   private final Map<String, Set<String>> waiting = new HashMap<>();
 
   BlockedTasks(Desk desk, LedgerState state) {
@@ -42,7 +42,7 @@ final class BlockedTasks {
 
   /**
    * Returns whether a task may start. If not, the task is kept here until a predecessor ends, or
-   * fails now because one has failed.
+   * fails now because a predecessor has failed.
    */
   boolean mayStart(TaskRecord task, Predecessors after) {
     if (after.isEmpty() || task.award().isPresent()) {

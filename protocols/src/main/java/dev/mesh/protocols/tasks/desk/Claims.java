@@ -22,8 +22,8 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * The claims of programs outside the mesh, which run tasks that no peer has taken. A claimed task
- * is awarded like any other. {@link Awards} takes it back when the program's session has ended.
+ * Handles claims: requests for tasks from programs outside the mesh. These programs run tasks that no peer has taken. A claimed task
+ * is awarded like any other. {@link Awards} takes the task back when the program's session has ended.
  */
 final class Claims {
   /** Tasks are added to an answer while it is smaller than this. */
@@ -79,7 +79,7 @@ final class Claims {
   }
 
   /**
-   * Returns the wanted tasks that the program has got before. The program may have missed the
+   * Returns the wanted tasks that the program already holds. The program may have missed the
    * earlier answer.
    */
   private List<AwardedTask> alreadyHeld(Claim claim) {
@@ -131,7 +131,7 @@ final class Claims {
         payload.slice(0, Math.min(payload.length(), PREVIEW_BYTES)));
   }
 
-  /** Returns the tasks that an earlier answer to this claim had. */
+  /** Returns the tasks that were in an earlier answer to this claim. */
   private List<AwardedTask> held(WorkerId worker) {
     return state.openTasks().stream()
         .filter(TaskRecord::isHeld)
@@ -146,7 +146,7 @@ final class Claims {
   }
 
   /**
-   * Awards tasks to a program, and returns whether its claim is done. A claim for a certain task
+   * Awards tasks to a program, and returns whether its claim is done. A claim for a specific task
    * does not wait.
    */
   private boolean assign(Waiting it) {

@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 /**
  * Schedules the tasks of the mesh at the peer that leads the ledger: accepts calls, awards tasks to
  * workers, and decides what goes into the ledger's log. A desk exists only in memory; the next
- * leader creates its own from the {@link LedgerState}. A pure state machine, not thread-safe. Times
+ * leader creates a new desk from the {@link LedgerState}. A pure state machine, not thread-safe. Times
  * are wall clock milliseconds.
  *
  * <p>Every change takes the same path. It joins the current draft of a log entry. {@link
@@ -57,7 +57,7 @@ public final class Desk {
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
   /**
-   * The minimum number of pages for the tasks of one retention period. A page is dropped as a
+   * Ended tasks are stored in pages, and the tasks of one retention period are spread over at least this many pages. A page is dropped as a
    * whole, so a task may be kept a tenth longer than the retention.
    */
   private static final int PAGES_PER_RETENTION = 10;
@@ -204,7 +204,7 @@ public final class Desk {
     now = Math.max(now, time);
   }
 
-  /** Returns whether a task has expired. The timer may be of an earlier task with the same id. */
+  /** Returns whether a task has expired. The check is needed because the timer that fired may belong to an earlier task with the same id. */
   private boolean isExpired(TaskRecord task) {
     return task.content().readSpec().deadline() <= now;
   }
@@ -365,7 +365,7 @@ public final class Desk {
    *
    * @param token the fencing token of the award that led to this end; 0 for other causes, such as a
    *     deadline
-   * @param then runs when the entry is committed, even if another end came first
+   * @param then runs when the entry is committed, even if the task had already ended in another way
    */
   void end(TaskRecord task, long token, End end, AfterCommit then) {
     Draft draft = draft();

@@ -17,8 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Collects the answers to calls until the next turn of the host. Ended tasks are on disk, so a call
- * about one becomes a {@link Lookup} for the host.
+ * Collects the answers to calls until the host takes them. Ended tasks are on disk, so a call about an ended task becomes a {@link Lookup} for the host.
  */
 final class Replies {
   private final LedgerState state;

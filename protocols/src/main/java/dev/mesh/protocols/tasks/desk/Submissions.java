@@ -64,8 +64,7 @@ final class Submissions {
   }
 
   /**
-   * Returns whether the ledger has room. The limit grows by {@code maxOpenBytes} for each open task
-   * that needs these bytes in order to end: otherwise, a full ledger might never have room again.
+   * Returns whether the ledger has room for {@code bytes} more. An open task may be unable to end until the new data, such as a child task, is stored. The limit grows by {@code maxOpenBytes} for each such open task; otherwise, a full ledger could deadlock.
    *
    * @param depth the number of open tasks that need these bytes, directly or through others
    */
@@ -74,8 +73,7 @@ final class Submissions {
   }
 
   /**
-   * Counts the open tasks whose handlers run task {@code id} as a child, directly or through
-   * others. The id of a task begins with the ids of these ancestors.
+   * Counts the open ancestors of task {@code id}: the task whose handler started it, that task's parent, and so on. The id of a task begins with the ids of these ancestors.
    */
   private int openAncestors(String id) {
     int count = 0;

@@ -20,8 +20,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The tasks that no worker holds. Each waits first for the event that its handler needs and for
- * other tasks ({@link BlockedTasks}), then for its time, and last for a worker ({@link
+ * The tasks that no worker holds. A task first waits for any event that its handler needs, and for other tasks ({@link BlockedTasks}). Then it waits for its start time. Finally it waits for a worker ({@link
  * WaitingTasks}) and a permit of its limit ({@link LimitedTasks}).
  */
 final class TaskQueue {
@@ -41,7 +40,7 @@ final class TaskQueue {
   /** The tasks that {@link #assignTo} has placed. Idle peers must not take them over. */
   private final Set<String> pinned = new HashSet<>();
 
-  /** The tasks that have left their lines since the last {@link #addRemoved}. */
+  /** The tasks that were removed from their lines (the queues in {@link WaitingTasks}) since the last {@link #addRemoved}. */
   private final List<String> removed = new ArrayList<>();
 
   /**
@@ -55,7 +54,7 @@ final class TaskQueue {
   }
 
   /**
-   * Lets a task that an earlier leader has awarded count towards its limit. Call this for all such
+   * Counts a task towards its limit if the task was awarded by an earlier leader. Call this for all such
    * tasks before the first {@link #add}.
    */
   void restoreHeld(TaskRecord task, TaskSpec spec) {
@@ -82,7 +81,7 @@ final class TaskQueue {
     }
   }
 
-  /** Returns what the handler of a task waits for; empty if nothing, or if it has happened. */
+  /** Returns what the handler of a task waits for; empty if the handler does not wait, or if the event has happened. */
   private Optional<Wait> openWait(TaskRecord task) {
     return task.steps()
         .awaits()
@@ -156,7 +155,7 @@ final class TaskQueue {
   }
 
   /**
-   * Awards a waiting task to a certain peer. This overrules the task's placement, capabilities and
+   * Awards a waiting task to a specific peer. This overrules the task's placement, capabilities and
    * start time, and a pause of its kind. It does not overrule a limit, or a wait for another task
    * or a signal.
    *
@@ -194,8 +193,7 @@ final class TaskQueue {
   }
 
   /**
-   * Returns whether a task stays in its line. It leaves if it has to wait again: after a late
-   * failure, or because the task that its handler waits for was opened again.
+   * Returns whether a task stays in its line in {@link WaitingTasks}. The task leaves the line if it may no longer start. This happens when a failure of an earlier run is reported late, or when its handler waits for another task that was reopened.
    */
   private boolean staysInLine(String id) {
     boolean stays = mayStart(id);
@@ -285,7 +283,7 @@ final class TaskQueue {
     return obstacle(task, spec).orElseGet(() -> waiting.why(task.id(), spec.requirement()));
   }
 
-  /** Returns what a task waits for, apart from a worker and the end of a pause. */
+  /** Returns what a task waits for, other than a free worker or the resumption of its paused kind. */
   private Optional<String> obstacle(TaskRecord task, TaskSpec spec) {
     long earliest = Math.max(task.tries().notBefore(), spec.notBefore());
     return openWait(task)

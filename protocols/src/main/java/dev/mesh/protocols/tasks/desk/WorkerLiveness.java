@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param live the live peers, with the incarnation of each
  * @param failed the peers that are confirmed failed, with the latest failed incarnation
- * @param stopped the peers that have announced their end, with the latest incarnation that ended
+ * @param stopped the peers that have announced their shutdown, with the latest stopped incarnation
  */
 public record WorkerLiveness(
     Map<PeerId, Long> live, Map<PeerId, Long> failed, Map<PeerId, Long> stopped) {

@@ -17,10 +17,8 @@ import java.util.TreeMap;
 
 /**
  * The ended tasks of the ledger. Their records are appended to pages, which the next checkpoint
- * writes to disk. A page ends at a certain size, or when the log says so, and never because of a
- * checkpoint: all replicas must have the same pages, because the log names the first page to keep.
- * An index in memory maps the id of a task to its page. Old pages are dropped as a whole, but their
- * ids stay known for a while, so that a late caller gets "no longer kept" and not "unknown". Not
+ * writes to disk. A page is closed when it reaches a certain size or when a log entry says so, but never by a checkpoint. All replicas must have the same pages, because the log names the first page to keep.
+ * An index in memory maps the id of a task to its page. Old pages are dropped as a whole, but the ids of their tasks stay known for a while, so that a late caller gets "no longer kept" and not "unknown". Not
  * thread-safe.
  */
 public final class EndedTasks {
@@ -32,7 +30,7 @@ public final class EndedTasks {
   /**
    * Ended tasks that are written to disk and read together.
    *
-   * @param lastEnd the time of the latest end on the page
+   * @param lastEnd when the last task on the page ended
    * @param records the records of the tasks, each with its length before it
    * @param hashes the hashes of their ids, each with a flag: whether the task has completed
    */
@@ -51,7 +49,7 @@ public final class EndedTasks {
   }
 
   /**
-   * Tells the latest record of a task from earlier ones, which exist if the task has failed and was
+   * Distinguishes the latest record of a task from earlier ones, which exist if the task has failed and was
    * retried. Immutable.
    */
   public static final class LatestRecords {
@@ -174,7 +172,7 @@ public final class EndedTasks {
     return all;
   }
 
-  /** Reads the tasks of a page in the order of their ends. */
+  /** Reads the tasks of a page in the order in which they ended. */
   public static List<TaskRecord> read(Bytes records) {
     BinaryReader in = new BinaryReader(records);
     List<TaskRecord> tasks = new ArrayList<>();
@@ -230,7 +228,7 @@ public final class EndedTasks {
   }
 
   public void forget(int nextKept, int nextKnown) {
-    endPage(nextKept - 1); // all pages before the first that is kept are full
+    endPage(nextKept - 1); // close the current page if it is about to be dropped
     for (PageInfo page : full.subMap(firstKept, Math.max(firstKept, nextKept)).values()) {
       keptBytes -= page.bytes();
     }

@@ -107,7 +107,7 @@ public final class LedgerState implements LedgerEntry.Changes {
   private long time;
   private long heapBytes;
 
-  /** Tasks with this order or a higher one are in no checkpoint yet. */
+  /** Tasks whose {@link TaskRecord#order} is at least this number are not in any checkpoint yet. */
   private long storedOrder;
 
   private final Set<String> changedSinceStored = new HashSet<>();
@@ -193,7 +193,7 @@ public final class LedgerState implements LedgerEntry.Changes {
     return change(id, awardToken, task -> task.suspended(wait, until));
   }
 
-  /** Changes a task for the run that has this award. */
+  /** Changes a task if it is open and still accepts the fencing token {@code awardToken}. */
   private Verdict change(String id, long awardToken, UnaryOperator<TaskRecord> next) {
     TaskRecord task = open.get(id);
     if (task == null || !task.accepts(awardToken)) {
@@ -297,7 +297,7 @@ public final class LedgerState implements LedgerEntry.Changes {
     return Collections.unmodifiableCollection(open.values());
   }
 
-  /** Returns the task group of this name; empty if the ledger keeps no task of it. */
+  /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
   public Optional<TaskGroup> group(String name) {
     return groups.get(name);
   }

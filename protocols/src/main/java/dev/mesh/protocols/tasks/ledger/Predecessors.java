@@ -16,7 +16,7 @@ public record Predecessors(List<String> tasks, boolean anyEnd) {
   public static final int MAX = 100;
   public static final Predecessors NONE = new Predecessors(List.of(), false);
 
-  /** Added to the number of tasks in the binary form. */
+  /** The flag for {@code anyEnd}. In the binary form, it shares a byte with the number of tasks. */
   private static final int ANY_END = 0x80;
 
   public Predecessors {

@@ -45,7 +45,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   public record Step(String name, long at, Bytes result, String peer) {
     private static final String SIGNAL = "signal:";
 
-    /** Creates a step without a peer. The worker adds its own when it reports the step. */
+    /** Creates a step without a peer. The worker adds its peer id when it reports the step. */
     public Step(String name, long at, Bytes result) {
       this(name, at, result, "");
     }
@@ -160,7 +160,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return count <= MAX && bytes <= MAX_BYTES;
   }
 
-  /** Returns the steps with {@code step} added, unless there is one of its name. */
+  /** Returns the steps with {@code step} added, unless a step with the same name exists. */
   public Steps with(Step step) {
     if (find(step.name()).isPresent()) {
       return this;

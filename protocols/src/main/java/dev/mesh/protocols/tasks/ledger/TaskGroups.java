@@ -44,7 +44,7 @@ final class TaskGroups {
             });
   }
 
-  /** Drops the groups whose tasks have all ended on earlier pages. */
+  /** Drops the groups whose tasks have all ended and are stored on pages before {@code page} (see {@link EndedTasks}). */
   void forgetBefore(int page) {
     Set<String> old = new HashSet<>();
     groups.forEach(

@@ -105,7 +105,7 @@ public record TaskRecord(
    *
    * @param output the result of a completed task, the error of a failed one as UTF-8
    * @param startedAt the start time of the handler; 0 if it did not start, or if the task did not
-   *     end with its result
+   *     end with the handler's result
    */
   public record End(Status status, Bytes output, long startedAt, long at) {
     void writeTo(BinaryWriter out) {
@@ -159,7 +159,7 @@ public record TaskRecord(
     return with(Optional.of(next), tries, steps);
   }
 
-  /** Returns the record after its award has ended in {@code state}; the task waits for the next. */
+  /** Returns the record after its award has ended in {@code state}; the task waits for the next award. */
   TaskRecord waiting(Award.State state, Tries next) {
     return with(award.map(last -> last.with(state)), next, steps);
   }

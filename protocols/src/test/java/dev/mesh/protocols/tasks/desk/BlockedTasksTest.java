@@ -127,7 +127,7 @@ class BlockedTasksTest {
   }
 
   @Test
-  void refusesATaskBeforeItsPredecessorAndNamesThat() {
+  void refusesATaskAndNamesItsMissingPredecessor() {
     desk.submit("a");
     desk.submitAfter("t", "a", "b");
     assertEquals(Reason.NO_PREDECESSOR, refusal().reason());

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Programs outside the mesh that claim tasks. */
+/** Tests claims: the calls with which programs outside the mesh ask for tasks to run. */
 class ClaimsTest {
   private static final String SESSION = "session";
   private final DeskFixture desk = new DeskFixture();
@@ -120,7 +120,7 @@ class ClaimsTest {
   @Test
   void aClaimThatDoesNotWaitGetsATaskEvenIfTheLogIsBusy() {
     desk.submit("t");
-    desk.receive(claim(Optional.empty(), 1, 0)); // without a turn
+    desk.receive(claim(Optional.empty(), 1, 0)); // the desk cannot write to the log yet
     desk.pass(100);
     assertEquals(List.of("t"), ids());
   }

@@ -32,7 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A desk with a log that commits at once. The test plays the workers and moves the clock. */
+/** A {@link Desk} with a log that commits at once. In one "turn", the fixture commits the desk's entries and collects the desk's output. The test plays the workers and moves the clock. */
 final class DeskFixture {
   static final PeerId CALLER = new PeerId("caller");
   static final WorkerId A = new WorkerId(new PeerId("a"), 1);
@@ -154,7 +154,7 @@ final class DeskFixture {
     turn();
   }
 
-  /** Receives a call and does not continue, as if the log had no room now. */
+  /** Receives a call but runs no turn, as if the log had no room now. */
   void receive(Call call) {
     desk.receive(CALLER, call, now);
   }
@@ -224,7 +224,7 @@ final class DeskFixture {
     turn();
   }
 
-  /** Gives a task back that the worker has not started. */
+  /** Gives back a task that the worker has not started. */
   void giveBack(WorkerId worker, AwardedTask award) {
     List<Returned> returned = List.of(new Returned(award.id(), award.token(), "busy"));
     desk.receive(
@@ -239,7 +239,7 @@ final class DeskFixture {
     live.remove(worker.peer());
   }
 
-  /** Stops a peer in order. Its last message to the leader is lost. */
+  /** Stops a peer gracefully. Its last message to the leader is lost. */
   void stop(WorkerId worker) {
     live.remove(worker.peer());
     stopped.put(worker.peer(), worker.incarnation());

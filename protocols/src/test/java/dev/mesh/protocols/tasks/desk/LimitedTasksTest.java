@@ -54,7 +54,7 @@ class LimitedTasksTest {
     desk.submit("a", "first", ONE_AT_A_TIME);
     AwardedTask a = desk.award(A);
     desk.submit("b", "second", ONE_AT_A_TIME);
-    desk.offer(A, 5, "second"); // and no more of the first kind
+    desk.offer(A, 5, "second"); // A no longer offers the kind "first"
     desk.giveBack(A, a);
     desk.pass(100);
     assertEquals(List.of("b"), held());

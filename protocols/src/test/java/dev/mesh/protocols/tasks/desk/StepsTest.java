@@ -126,7 +126,7 @@ class StepsTest {
   }
 
   @Test
-  void aTaskWaitsAgainIfTheOtherOneRunsAgain() {
+  void aTaskWaitsAgainIfTheAwaitedTaskIsRetried() {
     desk.offer(A, 2);
     desk.submit("other");
     AwardedTask other = desk.award(A);

@@ -51,7 +51,7 @@ class TaskGroupWaitersTest {
   }
 
   @Test
-  void cancelsTheOpenTasksOfTheGroupAlone() {
+  void cancelsOnlyTheOpenTasksOfTheGroup() {
     desk.submitToGroup("a", "g");
     desk.submitToGroup("b", "g");
     desk.submitToGroup("other", "h");
