@@ -22,7 +22,7 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 
 public class Stock {
-  static final Duration PATIENCE = Duration.ofMinutes(1);
+  static final Duration TIMEOUT = Duration.ofMinutes(1);
   static final Config SETTINGS = ConfigFactory.parseString("""
       pekko.actor.provider = cluster
       pekko.actor.serialization-bindings { "Stock$Message" = jackson-cbor }
@@ -72,11 +72,11 @@ public class Stock {
     // The task handler, which may run at any peer.
     mesh.tasks().handle("order", Integer.class, input -> {
       Delivered delivery = new Delivered(input.task().id(), input.payload());
-      return AskPattern.<Book, Integer>ask(shelf, replyTo -> new Book(delivery, replyTo), PATIENCE, system.scheduler());
+      return AskPattern.<Book, Integer>ask(shelf, replyTo -> new Book(delivery, replyTo), TIMEOUT, system.scheduler());
     });
 
     // The lock: only one peer orders at a time.
-    try (Lease lease = join(mesh.lock("ordering").acquire(PATIENCE))) {
+    try (Lease lease = join(mesh.lock("ordering").acquire(TIMEOUT))) {
       int items = join(mesh.tasks().submit(Task.of("order", 3))).as(Integer.class);
       System.out.println(items + " items are in stock; the lock's token was " + lease.token());
     } finally {

@@ -98,7 +98,7 @@ export const groups = ({ live }) => [
       Time: it => time(it.time),
       Accused: it => it.accused,
       Offence: it => it.detail,
-      Witness: it => it.witness,
+      Reporter: it => it.reporter,
       Verified: it => it.verified ? 'yes' : 'no',
     }),
   ]),

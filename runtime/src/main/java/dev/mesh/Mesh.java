@@ -133,7 +133,9 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns a lock under this peer's own session. The lock is not re-entrant: each request competes with all other requests, including those from this peer. For a re-entrant lock, use a {@link Session}.
+   * Returns a lock under this peer's own session. The lock is not re-entrant: each request competes
+   * with all other requests, including those from this peer. For a re-entrant lock, use a {@link
+   * Session}.
    */
   @Override
   public MeshLock lock(String name) {
@@ -251,7 +253,8 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the offences (protocol violations) that this peer has seen itself or learned of by gossip, newest first.
+   * Returns the offences (protocol violations) that this peer has seen itself or learned of by
+   * gossip, newest first.
    */
   public List<Offence.Sighting> evidence() {
     return peer.evidence().all();
@@ -266,8 +269,10 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Takes this peer out of the mesh for good: other peers copy its replicas, then this peer is removed from the registry. The stage completes with an empty value when the peer has left, or with the reason why the peer cannot leave. Stop the peer afterwards. If it starts again on the same folder, it joins as a new
-   * member.
+   * Takes this peer out of the mesh for good: other peers copy its replicas, then this peer is
+   * removed from the registry. The stage completes with an empty value when the peer has left, or
+   * with the reason why the peer cannot leave. Stop the peer afterwards. If it starts again on the
+   * same folder, it joins as a new member.
    */
   public CompletionStage<Optional<String>> leave() {
     return peer.leave();

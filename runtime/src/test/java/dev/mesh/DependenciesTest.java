@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
 import org.w3c.dom.NodeList;
 
-/** Checks that an application that embeds the mesh does not inherit the dependencies of standalone peers. */
+/**
+ * Checks that an application that embeds the mesh does not inherit the dependencies of standalone
+ * peers.
+ */
 class DependenciesTest {
   @Test
   void theLibrariesOfLaunchedPeersAreOptionalDependencies() throws Exception {

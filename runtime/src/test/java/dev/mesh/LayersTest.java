@@ -23,7 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.pattern.Patterns;
 
-/** Enforces the architecture: no package cycles, and modules and layers that depend downward only. */
+/**
+ * Enforces the architecture: no package cycles, and modules and layers that depend downward only.
+ */
 @AnalyzeClasses(packages = "dev.mesh", importOptions = ImportOption.DoNotIncludeTests.class)
 class LayersTest {
 
@@ -117,7 +119,9 @@ class LayersTest {
           .resideInAnyPackage(
               "ch.qos.logback..", "picocli..", "org.HdrHistogram..", "org.bouncycastle..");
 
-  /** The MCP and Micrometer libraries are optional, too: only standalone peers have an HTTP server. */
+  /**
+   * The MCP and Micrometer libraries are optional, too: only standalone peers have an HTTP server.
+   */
   @ArchTest
   static final ArchRule onlyTheServerUsesMcpAndMicrometer =
       noClasses()
@@ -130,8 +134,9 @@ class LayersTest {
           .resideInAnyPackage("io.modelcontextprotocol..", "reactor..", "io.micrometer..");
 
   /**
-   * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes the future when the actor system terminates. The rule leaves out futures that only the store or the
-   * process completes.
+   * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes
+   * the future when the actor system terminates. The rule leaves out futures that only the store or
+   * the process completes.
    */
   @ArchTest
   static final ArchRule everyCallEnds =

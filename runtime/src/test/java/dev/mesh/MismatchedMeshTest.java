@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The number of groups is fixed when a mesh is founded. */
 class MismatchedMeshTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir Path folder;
 
@@ -26,7 +26,7 @@ class MismatchedMeshTest {
   }
 
   private static <T> T result(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private void assertFails(String numbers, String message) {
@@ -41,8 +41,7 @@ class MismatchedMeshTest {
 
   @Test
   void aPeerWithAnotherNumberOfGroupsFailsAndNamesTheSettingToCorrect() {
-    withMesh(
-        "", mesh -> await().atMost(PATIENCE).until(() -> mesh.state().directory().isFounded()));
+    withMesh("", mesh -> await().atMost(TIMEOUT).until(() -> mesh.state().directory().isFounded()));
     assertFails(
         "mesh.replication.groups = 4",
         "mesh.replication.groups = 4 at this peer, but the mesh was founded with 2; set it to 2");

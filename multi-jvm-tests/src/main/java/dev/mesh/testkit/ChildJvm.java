@@ -107,7 +107,8 @@ public final class ChildJvm implements AutoCloseable {
   }
 
   /**
-   * Returns the class path of the tests. Surefire and Failsafe start the JVM with a jar that only refers to the class path, and put the real class path in a system property.
+   * Returns the class path of the tests. Surefire and Failsafe start the JVM with a jar that only
+   * refers to the class path, and put the real class path in a system property.
    */
   public static String testClassPath() {
     return System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));

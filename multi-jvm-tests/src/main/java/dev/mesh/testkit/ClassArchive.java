@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * Lets the JVMs of all tests share the classes that a peer loads (class-data sharing), so that they
- * start faster. The first use runs a peer once to write the archive. If that fails, JVMs start without an archive.
+ * start faster. The first use runs a peer once to write the archive. If that fails, JVMs start
+ * without an archive.
  */
 final class ClassArchive {
   /**
@@ -28,8 +29,8 @@ final class ClassArchive {
   private ClassArchive() {}
 
   /**
-   * Returns either the jars or the folders of the class path. Leaves out the multi-node testkit, because Pekko refuses to start with modules of different
-   * versions.
+   * Returns either the jars or the folders of the class path. Leaves out the multi-node testkit,
+   * because Pekko refuses to start with modules of different versions.
    */
   private static String entries(boolean jars) {
     return Stream.of(ChildJvm.testClassPath().split(File.pathSeparator))
@@ -43,7 +44,7 @@ final class ClassArchive {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> Folders.delete(folder)));
     Path archive = folder.resolve("peer.jsa");
     int http = Ports.free();
-    MeshClient client = new MeshClient(PeerAddress.local(http));
+    TestClient client = new TestClient(PeerAddress.local(http));
     List<String> arguments =
         List.of(
             "up", "--port=" + Ports.free(), "--http=" + http, "--data=" + folder.resolve("data"));

@@ -42,8 +42,8 @@ final class InJvmPeer implements TestPeer {
   }
 
   @Override
-  public MeshClient client() {
-    return new MeshClient(address());
+  public TestClient client() {
+    return new TestClient(address());
   }
 
   @Override

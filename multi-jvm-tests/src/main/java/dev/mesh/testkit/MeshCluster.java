@@ -126,7 +126,7 @@ public final class MeshCluster {
   }
 
   /** Returns an HTTP client for a peer. */
-  public MeshClient client(int index) {
+  public TestClient client(int index) {
     return peer(index).client();
   }
 
@@ -207,9 +207,9 @@ public final class MeshCluster {
     }
   }
 
-  private static boolean reachesLeaders(MeshClient client, List<TestPeer> running) {
+  private static boolean reachesLeaders(TestClient client, List<TestPeer> running) {
     List<String> ids = running.stream().map(peer -> peer.client().id()).toList();
-    MeshClient.Reply groups = client.get("/v1/consensus");
+    TestClient.Reply groups = client.get("/v1/consensus");
     return groups.status() == 200
         && groups
             .body()

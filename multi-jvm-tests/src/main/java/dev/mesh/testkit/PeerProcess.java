@@ -23,7 +23,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
   private final List<String> arguments;
   private final List<String> commandPrefix;
   private final PeerAddress address;
-  private final MeshClient client;
+  private final TestClient client;
   private ChildJvm jvm;
 
   /**
@@ -44,7 +44,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
     this.commandPrefix = List.copyOf(commandPrefix);
     this.arguments = List.copyOf(arguments);
     this.address = address;
-    this.client = new MeshClient(address);
+    this.client = new TestClient(address);
   }
 
   @Override
@@ -108,7 +108,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
   }
 
   @Override
-  public MeshClient client() {
+  public TestClient client() {
     return client;
   }
 

@@ -16,7 +16,7 @@ public interface TestPeer {
   /** Returns the address at which the peer serves clients. */
   PeerAddress address();
 
-  MeshClient client();
+  TestClient client();
 
   /**
    * Returns the file in which the peer records each run of a handler. It does not exist before the
@@ -33,8 +33,8 @@ public interface TestPeer {
   void awaitHealth(String wanted);
 
   /**
-   * Ends the peer without notifying the other peers, like SIGKILL. Does nothing if the peer does not
-   * run.
+   * Ends the peer without notifying the other peers, like SIGKILL. Does nothing if the peer does
+   * not run.
    */
   void kill();
 

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Eight agents at three peers claim the same tasks over MCP. Halfway through, the leader of the task ledger is killed.
+ * Eight agents at three peers claim the same tasks over MCP. Halfway through, the leader of the
+ * task ledger is killed.
  */
 class AgentsIT {
   private static final int AGENTS = 8;

@@ -6,7 +6,7 @@ import dev.mesh.multijvm.support.Gate;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class AllKilledIT {
       Set<String> acknowledged = ConcurrentHashMap.newKeySet();
       CompletableFuture<Void> load =
           CompletableFuture.runAsync(() -> submitUntilBroken(mesh.peer(0).client(), acknowledged));
-      MeshClient other = mesh.peer(1).client();
+      TestClient other = mesh.peer(1).client();
       await()
           .atMost(TestPeer.TIMEOUT)
           .until(() -> acknowledged.size() >= 10 * BATCH && !other.idsOf("completed").isEmpty());
@@ -48,7 +48,7 @@ class AllKilledIT {
     }
   }
 
-  private static void submitUntilBroken(MeshClient client, Set<String> acknowledged) {
+  private static void submitUntilBroken(TestClient client, Set<String> acknowledged) {
     try {
       for (int batch = 0; batch < MAX_BATCHES; batch++) {
         acknowledged.addAll(

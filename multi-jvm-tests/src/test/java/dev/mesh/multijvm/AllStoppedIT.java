@@ -9,8 +9,8 @@ import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
 import dev.mesh.multijvm.support.Voters;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class AllStoppedIT {
   @Test
   void twoOfThreePeersHaveAllTasksAfterARestart(@TempDir Path folder) {
     try (TestMesh mesh = TestMesh.of("AllStoppedIT", folder, PEERS, PEERS).startAll()) {
-      MeshClient first = mesh.peer(0).client();
+      TestClient first = mesh.peer(0).client();
       List<String> ids =
           new ArrayList<>(TestTasks.submit(first, TestTasks.sleeping("done", DONE, 10)));
       TaskChecks.awaitCompleted(first, ids);
@@ -45,7 +45,7 @@ class AllStoppedIT {
         two.remove(absent);
         two.forEach(PeerProcess::start);
         two.forEach(peer -> peer.awaitHealth("ok"));
-        MeshClient client = two.get(0).client();
+        TestClient client = two.get(0).client();
         assertEquals(Set.copyOf(ids), client.tasks().keySet());
         Voters.awaitCounts(client, PEERS);
         awaitTwoLeaders(client);
@@ -59,7 +59,7 @@ class AllStoppedIT {
   }
 
   /** Waits until each of the two peers leads some groups. */
-  private static void awaitTwoLeaders(MeshClient client) {
+  private static void awaitTwoLeaders(TestClient client) {
     await("both peers lead groups")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)

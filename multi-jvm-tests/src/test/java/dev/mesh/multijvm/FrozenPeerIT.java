@@ -9,9 +9,9 @@ import dev.mesh.multijvm.support.Gate;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class FrozenPeerIT {
 
   @MeshTest(peers = 3, settings = TestMesh.TASK_SETTINGS)
   void aFrozenPeerLosesItsTasksAndRejoins(MeshCluster mesh, @TempDir Path folder) {
-    MeshClient client = mesh.peer(0).client();
+    TestClient client = mesh.peer(0).client();
     TestPeer frozen = mesh.peer(2);
     String frozenId = frozen.client().id();
     Gate gate = Gate.closed(folder);
@@ -62,7 +62,7 @@ class FrozenPeerIT {
     assertTrue(hasEvent(frozen.client(), "mode-changed", "mode", "ok"));
   }
 
-  private static boolean hasEvent(MeshClient client, String event, String field, String value) {
+  private static boolean hasEvent(TestClient client, String event, String field, String value) {
     return client.events().stream()
         .filter(shown -> shown.path("event").asText().equals(event))
         .anyMatch(shown -> shown.path(field).asText().equals(value));

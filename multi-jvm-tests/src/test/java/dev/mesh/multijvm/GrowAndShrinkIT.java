@@ -7,8 +7,8 @@ import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
 import dev.mesh.multijvm.support.Voters;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class GrowAndShrinkIT {
       start(mesh, 0);
       Set<String> acknowledged = ConcurrentHashMap.newKeySet();
       AtomicBoolean done = new AtomicBoolean();
-      MeshClient client = mesh.peer(0).client();
+      TestClient client = mesh.peer(0).client();
       CompletableFuture<Void> load =
           CompletableFuture.runAsync(() -> submitUntil(done, client, acknowledged));
 
@@ -70,8 +70,10 @@ class GrowAndShrinkIT {
     started.forEach(peer -> peer.awaitHealth("ok"));
   }
 
-  /** Removes a peer by a request to another peer, and checks that the removed peer's process ends. */
-  private static void leave(PeerProcess peer, MeshClient client) {
+  /**
+   * Removes a peer by a request to another peer, and checks that the removed peer's process ends.
+   */
+  private static void leave(PeerProcess peer, TestClient client) {
     client.leave(peer.client().id());
     assertEquals(0, peer.jvm().awaitExit(TestPeer.TIMEOUT));
     assertTrue(peer.jvm().logTail().contains(LEFT), peer.jvm()::logTail);
@@ -84,7 +86,7 @@ class GrowAndShrinkIT {
   }
 
   /** Submits one batch after another, so that the mesh always has tasks but never a long queue. */
-  private static void submitUntil(AtomicBoolean done, MeshClient client, Set<String> acknowledged) {
+  private static void submitUntil(AtomicBoolean done, TestClient client, Set<String> acknowledged) {
     for (int batch = 0; !done.get(); batch++) {
       try {
         List<String> ids =

@@ -7,9 +7,9 @@ import dev.mesh.multijvm.support.Gate;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ class KilledPeerIT {
 
   @MeshTest(peers = 3, settings = TestMesh.TASK_SETTINGS)
   void completesEachTaskOnceAfterAPeerIsKilled(MeshCluster mesh, @TempDir Path folder) {
-    MeshClient client = mesh.peer(0).client();
+    TestClient client = mesh.peer(0).client();
     TestPeer victim = mesh.peer(2);
     String victimId = victim.client().id();
     Gate gate = Gate.closed(folder);

@@ -6,7 +6,7 @@ import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.VirtualNetwork;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,10 +80,10 @@ class LostMinorityIT {
       long start = System.nanoTime();
       for (int task = 0; task < TASKS; task++) {
         String id = "t" + ids.size();
-        MeshClient client = mesh.peer(task % MAJORITY).client();
+        TestClient client = mesh.peer(task % MAJORITY).client();
         await("a task is accepted " + when)
             .atMost(TestPeer.TIMEOUT)
-            .until(() -> client.submit(MeshClient.task(id, "echo", "x")).status() / 100 == 2);
+            .until(() -> client.submit(TestClient.task(id, "echo", "x")).status() / 100 == 2);
         ids.add(id);
       }
       log(TASKS + " tasks accepted " + when, start);

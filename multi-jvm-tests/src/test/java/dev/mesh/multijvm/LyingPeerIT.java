@@ -18,9 +18,9 @@ import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -130,7 +130,7 @@ class LyingPeerIT {
     assertEquals(List.of("version 2"), List.copyOf(handled));
   }
 
-  private void inAVerifiedTask(MeshClient client) {
+  private void inAVerifiedTask(TestClient client) {
     PeerId liar = peers.get(LIAR).self();
     for (Mesh peer : peers) {
       peer.tasks()

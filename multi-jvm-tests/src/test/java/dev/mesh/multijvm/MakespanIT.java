@@ -9,7 +9,7 @@ import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.VirtualNetwork;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs many tasks of mixed length on peers of unequal speed while one peer is killed, one is frozen, one
- * is cut off and one joins late. Each task must have one result. The log compares the total time with the shortest time that the available slots would have allowed.
+ * Runs many tasks of mixed length on peers of unequal speed while one peer is killed, one is
+ * frozen, one is cut off and one joins late. Each task must have one result. The log compares the
+ * total time with the shortest time that the available slots would have allowed.
  */
 @Tag("long")
 class MakespanIT {
@@ -119,7 +120,7 @@ class MakespanIT {
           String id = "t" + ids.size();
           ids.add(id);
           workMillis += millis;
-          batch.add(MeshClient.task(id, "sleep", millis + "ms").put("group", GROUP));
+          batch.add(TestClient.task(id, "sleep", millis + "ms").put("group", GROUP));
         }
         client().submit(batch);
       }
@@ -142,7 +143,7 @@ class MakespanIT {
       }
     }
 
-    private MeshClient client() {
+    private TestClient client() {
       return mesh.peer(0).client();
     }
 

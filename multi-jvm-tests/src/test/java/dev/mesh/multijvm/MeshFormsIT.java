@@ -171,7 +171,8 @@ class MeshFormsIT {
 
     /**
      * Checks that the minority refuses writes, and marks its reads as stale. The test conductor
-     * cuts only Pekko remoting, not the streams between replicas, so only the peer's read-only mode stops the writes.
+     * cuts only Pekko remoting, not the streams between replicas, so only the peer's read-only mode
+     * stops the writes.
      */
     private void checkMinority() throws Exception {
       awaitMode(PeerMode.READ_ONLY);

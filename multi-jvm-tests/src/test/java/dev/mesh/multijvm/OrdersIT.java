@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs an application in three processes, kills one process and freezes another. The application's tasks have durable steps.
+ * Runs an application in three processes, kills one process and freezes another. The application's
+ * tasks have durable steps.
  */
 class OrdersIT {
   private static final int PROCESSES = 3;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.support.Programs;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,11 +38,11 @@ class OutsideWorkersIT {
         new ProcessBuilder(all).redirectErrorStream(true).redirectOutput(log.toFile()).start());
   }
 
-  private static void submit(MeshClient mesh, String id, String kind, String payload) {
-    assertEquals(202, mesh.submit(MeshClient.task(id, kind, payload)).status());
+  private static void submit(TestClient mesh, String id, String kind, String payload) {
+    assertEquals(202, mesh.submit(TestClient.task(id, kind, payload)).status());
   }
 
-  private static JsonNode awaitResult(MeshClient mesh, String id) {
+  private static JsonNode awaitResult(TestClient mesh, String id) {
     return await(id + " has ended")
         .atMost(TestPeer.TIMEOUT)
         .until(
@@ -55,7 +55,7 @@ class OutsideWorkersIT {
     assumeTrue(
         Stream.of("python3", "curl", "jq").map(Programs::find).allMatch(Optional::isPresent),
         "python3, curl or jq is not installed");
-    MeshClient mesh = peers.peer(0).client();
+    TestClient mesh = peers.peer(0).client();
     submit(mesh, "lost", "reverse", "abc");
     String claim = "{\"worker\": \"idle\", \"task\": \"lost\", \"lease\": \"1s\"}";
     JsonNode claimed = mesh.post("/v1/work", claim).body();

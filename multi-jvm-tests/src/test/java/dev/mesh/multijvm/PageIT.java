@@ -82,7 +82,7 @@ class PageIT {
   private void look(String path, String name, String... texts) throws IOException {
     browser.open(page + path);
     browser.awaitText(texts);
-    browser.photograph(name);
+    browser.takeScreenshots(name);
   }
 
   private void submitsATaskAndShowsItsResultAsText() {

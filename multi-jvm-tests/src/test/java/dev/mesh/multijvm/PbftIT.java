@@ -9,10 +9,10 @@ import com.typesafe.config.ConfigRenderOptions;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.testkit.ChildJvm;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ class PbftIT {
       decideAt(1);
       for (int peer = 1; peer < 4; peer++) {
         checkAllAt(peer);
-        MeshClient client = cluster.client(peer);
+        TestClient client = cluster.client(peer);
         await()
             .atMost(TestPeer.TIMEOUT)
             .until(() -> verifiedEvidence(client), Set.of("p0 equivocation", "p0 forgery")::equals);
@@ -77,7 +77,7 @@ class PbftIT {
     assertEquals(2, verifiedEvidence(cluster.client(2)).size());
   }
 
-  private static Set<String> verifiedEvidence(MeshClient client) {
+  private static Set<String> verifiedEvidence(TestClient client) {
     return client
         .get("/v1/consensus/evidence")
         .body()
@@ -132,7 +132,7 @@ class PbftIT {
     checkAllAt(3);
   }
 
-  private MeshClient.Reply propose(int peer) {
+  private TestClient.Reply propose(int peer) {
     return cluster
         .client(peer)
         .post("/v1/decisions", "{\"body\":\"b\",\"protocol\":\"pbft\",\"deadline\":\"1h\"}");
@@ -159,8 +159,8 @@ class PbftIT {
   }
 
   /** Repeats a request while its peer is unavailable. */
-  private static JsonNode answer(int status, Callable<MeshClient.Reply> request) {
-    MeshClient.Reply reply = patiently("an answer").until(request, it -> it.status() != 503);
+  private static JsonNode answer(int status, Callable<TestClient.Reply> request) {
+    TestClient.Reply reply = patiently("an answer").until(request, it -> it.status() != 503);
     assertEquals(status, reply.status(), reply::toString);
     return reply.body();
   }

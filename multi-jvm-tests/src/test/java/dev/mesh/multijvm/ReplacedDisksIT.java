@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.support.Folders;
+import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.Voters;
 import dev.mesh.testkit.PeerProcess;
@@ -45,7 +45,7 @@ class ReplacedDisksIT {
         write(mesh.peer(0), "before-" + replaced.name());
         String lost = replaced.client().id();
         replaced.kill();
-        Folders.delete(folder.resolve(replaced.name()));
+        TestFolders.delete(folder.resolve(replaced.name()));
         replaced.start();
         replaced.awaitHealth("ok");
         Voters.awaitReplaced(mesh.peer(0).client(), lost, PEERS);
@@ -65,15 +65,15 @@ class ReplacedDisksIT {
       mesh.killAll();
       Path data = folder.resolve(restored.name());
       Path copy = folder.resolve("copy");
-      Folders.copy(data, copy);
+      TestFolders.copy(data, copy);
 
       mesh.startAll();
       write(mesh.peer(0), "at-all");
       mesh.peer(1).kill();
       write(mesh.peer(0), "at-the-restored-and-one-more");
       mesh.peers().forEach(PeerProcess::kill);
-      Folders.delete(data);
-      Folders.copy(copy, data);
+      TestFolders.delete(data);
+      TestFolders.copy(copy, data);
 
       mesh.startAll();
       Voters.awaitReplaced(mesh.peer(0).client(), old, PEERS);
@@ -101,7 +101,7 @@ class ReplacedDisksIT {
       back.start();
       assertEquals(1, back.jvm().awaitExit(TestPeer.TIMEOUT));
       assertTrue(back.jvm().logTail().contains("forgotten"), back.jvm()::logTail);
-      Folders.delete(folder.resolve(back.name()));
+      TestFolders.delete(folder.resolve(back.name()));
       back.start();
       back.awaitHealth("ok");
       Voters.awaitCounts(survivor.client(), 2);

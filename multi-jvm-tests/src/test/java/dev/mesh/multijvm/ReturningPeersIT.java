@@ -4,13 +4,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.mesh.multijvm.support.Folders;
 import dev.mesh.multijvm.support.TaskChecks;
+import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
 import dev.mesh.multijvm.support.Voters;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class ReturningPeersIT {
       List<PeerProcess> others = mesh.peers().subList(1, PEERS);
       others.forEach(PeerProcess::start);
       others.forEach(peer -> peer.awaitHealth("ok"));
-      MeshClient client = mesh.peer(0).client();
+      TestClient client = mesh.peer(0).client();
       Voters.awaitCounts(client, VOTERS);
 
       PeerProcess killed = mesh.peer(3);
@@ -61,7 +61,7 @@ class ReturningPeersIT {
       PeerProcess wiped = mesh.peer(1);
       String lostId = wiped.client().id();
       wiped.kill();
-      Folders.delete(folder.resolve(wiped.name()));
+      TestFolders.delete(folder.resolve(wiped.name()));
       bringBack(wiped, client);
       assertNotEquals(lostId, wiped.client().id());
       Voters.awaitReplaced(client, lostId, VOTERS);
@@ -72,7 +72,7 @@ class ReturningPeersIT {
   }
 
   /** Starts a peer with its current folder, and checks that it gets replicas and runs tasks. */
-  private void bringBack(PeerProcess peer, MeshClient client) {
+  private void bringBack(PeerProcess peer, TestClient client) {
     peer.start();
     peer.awaitHealth("ok");
     String id = peer.client().id();
@@ -85,7 +85,7 @@ class ReturningPeersIT {
     ids.addAll(tasks);
   }
 
-  private static void awaitStatus(MeshClient client, String id, String status) {
+  private static void awaitStatus(TestClient client, String id, String status) {
     await(id + " is " + status)
         .atMost(TestPeer.TIMEOUT)
         .until(() -> status.equals(client.peers().get(id)));

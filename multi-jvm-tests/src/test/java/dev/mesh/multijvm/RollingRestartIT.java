@@ -11,8 +11,8 @@ import dev.mesh.multijvm.history.Call;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -31,7 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Restarts all peers one by one, as for an update, while clients use the peers that are running. */
+/**
+ * Restarts all peers one by one, as for an update, while clients use the peers that are running.
+ */
 @Tag("long")
 class RollingRestartIT {
   private static final Logger LOG = LoggerFactory.getLogger(RollingRestartIT.class);
@@ -66,7 +68,7 @@ class RollingRestartIT {
       tasks.join();
 
       written.forEach((key, value) -> assertEquals(value, read(memory, key)));
-      MeshClient client = mesh.peer(0).client();
+      TestClient client = mesh.peer(0).client();
       TaskChecks.awaitCompleted(client, submitted);
       TaskChecks.assertAcceptedOnce(mesh.peers(), client, submitted);
     }

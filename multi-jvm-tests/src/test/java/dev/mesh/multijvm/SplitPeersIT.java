@@ -8,7 +8,7 @@ import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.VirtualNetwork;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,7 +100,8 @@ class SplitPeersIT {
     }
 
     /**
-     * Returns a peer with a replica of the task ledger, but never the first peer. The ledger is the group with the highest number, and has replicas at three of the four peers.
+     * Returns a peer with a replica of the task ledger, but never the first peer. The ledger is the
+     * group with the highest number, and has replicas at three of the four peers.
      */
     private int peerWithTasks() {
       Set<String> holders = new TreeMap<>(client(0).voters()).lastEntry().getValue();
@@ -111,17 +112,18 @@ class SplitPeersIT {
     }
 
     /**
-     * Reads all tasks through the isolated peer, and returns how many reads it answered. The peer's replica may lack the latest tasks.
+     * Reads all tasks through the isolated peer, and returns how many reads it answered. The peer's
+     * replica may lack the latest tasks.
      */
     private long staleReads(int isolated) {
       // All at once, because the peer looks for other replicas for a while before it gives up.
-      List<CompletableFuture<MeshClient.Reply>> reads =
+      List<CompletableFuture<TestClient.Reply>> reads =
           ids.stream()
               .map(id -> CompletableFuture.supplyAsync(() -> client(isolated).task(id), READERS))
               .toList();
       long answered = 0;
-      for (CompletableFuture<MeshClient.Reply> next : reads) {
-        MeshClient.Reply read = next.join();
+      for (CompletableFuture<TestClient.Reply> next : reads) {
+        TestClient.Reply read = next.join();
         if (read.status() == 200) {
           answered++;
           assertTrue(read.stale(), "a read without a majority must be marked as stale");
@@ -168,8 +170,8 @@ class SplitPeersIT {
       long start = System.nanoTime();
       mesh.peer(peer).awaitHealth("read-only");
       log(peer, "is read-only", start);
-      MeshClient.Reply refused =
-          client(peer).submit(MeshClient.task("refused-" + ids.size(), "echo", "x"));
+      TestClient.Reply refused =
+          client(peer).submit(TestClient.task("refused-" + ids.size(), "echo", "x"));
       assertEquals(503, refused.status());
       String why = refused.body().path("message").asText();
       assertTrue(why.contains("registered peers"), why);
@@ -191,11 +193,11 @@ class SplitPeersIT {
       await("a write through " + mesh.peer(peer).name())
           .atMost(TestPeer.TIMEOUT)
           .pollInterval(POLL_INTERVAL)
-          .until(() -> client(peer).submit(MeshClient.task(id, "echo", "x")).status() / 100 == 2);
+          .until(() -> client(peer).submit(TestClient.task(id, "echo", "x")).status() / 100 == 2);
       ids.add(id);
     }
 
-    private MeshClient client(int peer) {
+    private TestClient client(int peer) {
       return mesh.peer(peer).client();
     }
 

@@ -11,8 +11,8 @@ import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
 import dev.mesh.testkit.ChildJvm;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ class StartConflictsIT {
       for (PeerProcess peer : mesh.peers()) {
         ids.addAll(TestTasks.submit(peer.client(), TestTasks.sleeping(peer.name(), 20, 10)));
       }
-      MeshClient any = mesh.peer(3).client();
+      TestClient any = mesh.peer(3).client();
       TaskChecks.awaitCompleted(any, ids);
       TaskChecks.assertAcceptedOnce(mesh.peers(), any, ids);
       for (PeerProcess peer : mesh.peers()) {

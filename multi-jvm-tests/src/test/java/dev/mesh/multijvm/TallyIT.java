@@ -138,7 +138,8 @@ class TallyIT {
   }
 
   /**
-   * Returns the process that leads the group, as reported by any process that has a replica. Once another process has joined, not every process has a replica.
+   * Returns the process that leads the group, as reported by any process that has a replica. Once
+   * another process has joined, not every process has a replica.
    */
   private static Application leader(List<Application> among) {
     return await("there is a leader")

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
-import dev.mesh.testkit.MeshClient;
 import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a mesh of two ordinary peers and a witness: a peer that holds replicas but runs no tasks. */
+/**
+ * Tests a mesh of two ordinary peers and a witness: a peer that holds replicas but runs no tasks.
+ */
 @Tag("long")
 class WitnessIT {
   @Test
@@ -35,7 +37,7 @@ class WitnessIT {
                 () ->
                     witness
                             .client()
-                            .submit(MeshClient.task(id, "echo", id).put("placement", "hash"))
+                            .submit(TestClient.task(id, "echo", id).put("placement", "hash"))
                             .status()
                         < 300);
       }

@@ -18,7 +18,10 @@ import java.util.stream.Collectors;
  * the key, the value and the remedy.
  */
 public final class CheckedConfig {
-  /** Matches keys in the sections of dispatchers and persistence plugins. These sections may also contain keys that Pekko defines. */
+  /**
+   * Matches keys in the sections of dispatchers and persistence plugins. These sections may also
+   * contain keys that Pekko defines.
+   */
   private static final Pattern PEKKO_KEYS =
       Pattern.compile("(.*\\.)?([a-z-]*dispatcher|journal|snapshot-store|query)\\..*");
 
@@ -31,7 +34,8 @@ public final class CheckedConfig {
   }
 
   /**
-   * Wraps {@code config}, which is the section named {@code section}. Plugins use this method, because Pekko passes them only their section and not the whole configuration.
+   * Wraps {@code config}, which is the section named {@code section}. Plugins use this method,
+   * because Pekko passes them only their section and not the whole configuration.
    */
   public static CheckedConfig of(Config config, String section) {
     return new CheckedConfig(config, section);

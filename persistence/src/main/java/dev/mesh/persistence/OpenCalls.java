@@ -21,7 +21,9 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
  * The calls that a peer has accepted in one actor system and not answered yet. Every future that
- * waits for an actor or a timer is registered ("opened") here, so that it always completes: when its answer arrives, when its time limit expires, or when the actor system ends. After the system has ended, a new call fails at once.
+ * waits for an actor or a timer is registered ("opened") here, so that it always completes: when
+ * its answer arrives, when its time limit expires, or when the actor system ends. After the system
+ * has ended, a new call fails at once.
  *
  * <p>The JDK's timer checks the limits every 100 ms, because the actor system's own timers stop
  * when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands of
@@ -36,7 +38,10 @@ public final class OpenCalls implements Extension {
   private final ExtendedActorSystem system;
   private final Shard[] shards = new Shard[SHARDS];
 
-  /** Whether a check of the time limits is scheduled. Checks run only while some open call has a limit. */
+  /**
+   * Whether a check of the time limits is scheduled. Checks run only while some open call has a
+   * limit.
+   */
   private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
   private OpenCalls(ExtendedActorSystem system) {
@@ -68,8 +73,9 @@ public final class OpenCalls implements Extension {
   }
 
   /**
-   * A future that {@link OpenCalls} fails if no other code completes it in time. The code that carries out the call
-   * reports each attempt, so that the failure can say whether the call may have taken effect.
+   * A future that {@link OpenCalls} fails if no other code completes it in time. The code that
+   * carries out the call reports each attempt, so that the failure can say whether the call may
+   * have taken effect.
    */
   public abstract static class Call<T> extends CompletableFuture<T> implements Unanswered {
     // Guarded by the shard's lock. The field shard is null until the call is opened.

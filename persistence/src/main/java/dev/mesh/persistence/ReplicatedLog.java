@@ -36,8 +36,8 @@ public interface ReplicatedLog {
   CompletionStage<Long> readIndex(GroupId group);
 
   /**
-   * Queries a replica that has applied the log up to {@code atLeast}, preferably the replica on this peer.
-   * Query and answer are in the state machine's own format.
+   * Queries a replica that has applied the log up to {@code atLeast}, preferably the replica on
+   * this peer. Query and answer are in the state machine's own format.
    */
   CompletionStage<Bytes> query(GroupId group, long atLeast, Bytes query);
 

@@ -12,8 +12,9 @@ import org.apache.pekko.actor.Extension;
 
 /**
  * The {@link ReplicatedLog} of an actor system. The runtime registers it once the logs of this
- * peer's groups have recovered. Before that, every call fails at once with {@code UNAVAILABLE}. Calls do not wait, because a persistent actor that waits during its recovery delays the recovery of other actors. A Pekko
- * extension; thread-safe.
+ * peer's groups have recovered. Before that, every call fails at once with {@code UNAVAILABLE}.
+ * Calls do not wait, because a persistent actor that waits during its recovery delays the recovery
+ * of other actors. A Pekko extension; thread-safe.
  */
 public final class ReplicatedLogExtension implements Extension {
   private static final Id ID = new Id();

@@ -5,10 +5,11 @@ import java.time.Duration;
 
 /**
  * The settings of the replicated Pekko plugins: the section {@code mesh.persistence.replicated} and
- * some keys of {@code mesh.replication}. A value out of bounds is refused with an error that
- * names the key, the value and the remedy.
+ * some keys of {@code mesh.replication}. A value out of bounds is refused with an error that names
+ * the key, the value and the remedy.
  *
- * @param groups the number of groups among which the persistence ids are divided, see {@link Slices}
+ * @param groups the number of groups among which the persistence ids are divided, see {@link
+ *     Slices}
  * @param maxCommandBytes the largest command that a group accepts
  * @param retryTimeout how long a call is repeated while its outcome is unknown or the load is too
  *     high

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Decides which group keeps which persistence id. Pekko hashes each id to a number, called its slice. The slices are divided into equal ranges, and
- * range {@code r}, counted from 0, belongs to group {@code r + 1}. Group 0 keeps no persistence ids.
+ * Decides which group keeps which persistence id. Pekko hashes each id to a number, called its
+ * slice. The slices are divided into equal ranges, and range {@code r}, counted from 0, belongs to
+ * group {@code r + 1}. Group 0 keeps no persistence ids.
  */
 public final class Slices {
   /** The number of slices, fixed by Pekko. */

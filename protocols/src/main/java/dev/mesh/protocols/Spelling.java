@@ -31,7 +31,9 @@ public final class Spelling {
                 .thenComparing(Comparator.naturalOrder()));
   }
 
-  /** Returns the edit distance: letters inserted, deleted or replaced, and adjacent letters swapped. */
+  /**
+   * Returns the edit distance: letters inserted, deleted or replaced, and adjacent letters swapped.
+   */
   private static int distance(String a, String b) {
     int[] beforeLast = new int[b.length() + 1];
     int[] last = new int[b.length() + 1];

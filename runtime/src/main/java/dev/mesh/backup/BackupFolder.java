@@ -24,7 +24,8 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * A folder with one subfolder for each backup, named by its time. Unchanged files are hard links to the files of the previous backup. So each backup is complete, and any backup can be deleted.
+ * A folder with one subfolder for each backup, named by its time. Unchanged files are hard links to
+ * the files of the previous backup. So each backup is complete, and any backup can be deleted.
  */
 public record BackupFolder(Path root) {
   private static final String MANIFEST = "backup.json";

@@ -9,15 +9,16 @@ import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.directory.DirectoryQuery;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -31,8 +32,9 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Coordinates a backup, on the peer that receives the operator's request. It reads each group's commit index first, so the backup contains every write that was acknowledged before the backup began. Stages fail with {@link
- * ReplicatedLogException}. Thread-safe.
+ * Coordinates a backup, on the peer that receives the operator's request. It reads each group's
+ * commit index first, so the backup contains every write that was acknowledged before the backup
+ * began. Stages fail with {@link ReplicatedLogException}. Thread-safe.
  */
 public record Backups(
     OpenCalls calls,
@@ -40,7 +42,10 @@ public record Backups(
     PeerRefs refs,
     PeerState state,
     GroupOperations operations) {
-  /** How long a peer may take to answer. Long, because the peer may have to read its whole store to compute the checksums. */
+  /**
+   * How long a peer may take to answer. Long, because the peer may have to read its whole store to
+   * compute the checksums.
+   */
   public static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   public CompletionStage<Manifest> begin() {
@@ -60,27 +65,28 @@ public record Backups(
       throw refusal("a group has just been created");
     }
     Set<PeerId> sources = new LinkedHashSet<>(List.of(state.self()));
-    List<CompletionStage<Manifest.Group>> groups = new ArrayList<>();
-    for (GroupOverview it : overview.subList(1, overview.size())) {
-      PeerId source = chooseSource(it, sources);
-      sources.add(source);
-      groups.add(
-          log.get()
-              .readIndex(it.group())
-              .thenApply(
-                  index ->
-                      new Manifest.Group(it.group().value(), it.name(), index, source.value())));
-    }
     String id = UUID.randomUUID().toString();
-    return all(groups)
+    return Stages.each(overview.subList(1, overview.size()), group -> plan(group, sources))
         .thenCompose(
             plan ->
                 createCheckpoints(id, plan)
                     .thenApply(files -> new Manifest(id, directory.slicedGroups(), plan, files)));
   }
 
+  /** Reads the commit index of a group, and adds the group's source to {@code sources}. */
+  private CompletionStage<Manifest.Group> plan(GroupOverview group, Set<PeerId> sources) {
+    PeerId source = chooseSource(group, sources);
+    sources.add(source);
+    return log.get()
+        .readIndex(group.group())
+        .thenApply(
+            index ->
+                new Manifest.Group(group.group().value(), group.name(), index, source.value()));
+  }
+
   /**
-   * Chooses the peer from which a group is copied. Prefers peers that are already chosen for other groups. The choice is deterministic, so that the next backup can reuse the same peers' files.
+   * Chooses the peer from which a group is copied. Prefers peers that are already chosen for other
+   * groups. The choice is deterministic, so that the next backup can reuse the same peers' files.
    */
   private static PeerId chooseSource(GroupOverview group, Set<PeerId> chosen) {
     List<PeerId> able =
@@ -96,16 +102,12 @@ public record Backups(
 
   private CompletionStage<List<Manifest.StoreFile>> createCheckpoints(
       String id, List<Manifest.Group> plan) {
-    List<CompletionStage<Answer>> answers = new ArrayList<>();
-    plan.stream()
-        .collect(Collectors.groupingBy(Manifest.Group::peer))
-        .forEach(
-            (peer, groups) ->
-                answers.add(
-                    ask(
-                        new PeerId(peer),
-                        replyTo -> new CheckpointActor.Create(id, groups, replyTo))));
-    return all(answers)
+    Map<PeerId, List<Manifest.Group>> bySource =
+        plan.stream().collect(Collectors.groupingBy(it -> new PeerId(it.peer())));
+    return Stages.each(
+            bySource.keySet(),
+            peer ->
+                ask(peer, replyTo -> new CheckpointActor.Create(id, bySource.get(peer), replyTo)))
         .thenApply(done -> done.stream().flatMap(it -> it.files().stream()).toList());
   }
 
@@ -146,12 +148,5 @@ public record Backups(
     return new ReplicatedLogException(
         ReplicatedLogException.Reason.UNAVAILABLE,
         why + "; check 'mesh status', and begin the backup again");
-  }
-
-  private static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {
-    List<CompletableFuture<T>> futures =
-        stages.stream().map(CompletionStage::toCompletableFuture).toList();
-    return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
-        .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
   }
 }

@@ -28,7 +28,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * Makes a checkpoint of this peer's store for a backup, and serves its files. There is one
- * checkpoint at a time. A checkpoint keeps old files on disk, so the actor deletes a checkpoint that is no longer being read. The actor blocks on disk I/O.
+ * checkpoint at a time. A checkpoint keeps old files on disk, so the actor deletes a checkpoint
+ * that is no longer being read. The actor blocks on disk I/O.
  */
 public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Command> {
   private static final Duration IDLE_TIME = Duration.ofMinutes(10);
@@ -38,7 +39,10 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
 
   public sealed interface Command {}
 
-  /** Makes a checkpoint once this peer has applied each group's log up to the index given in {@code groups}. */
+  /**
+   * Makes a checkpoint once this peer has applied each group's log up to the index given in {@code
+   * groups}.
+   */
   record Create(String backup, List<Manifest.Group> groups, ActorRef<Answer> replyTo)
       implements Command, WireMessage {}
 

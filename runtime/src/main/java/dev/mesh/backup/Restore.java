@@ -18,7 +18,8 @@ import java.util.TreeMap;
 
 /**
  * Turns a backup into the data folder of a new mesh's only founder. The peer and the mesh get new
- * ids. So the old peers cannot join, and the folder cannot be mistaken for an outdated copy of an old peer's folder.
+ * ids. So the old peers cannot join, and the folder cannot be mistaken for an outdated copy of an
+ * old peer's folder.
  */
 public final class Restore {
   private Restore() {}

@@ -63,7 +63,9 @@ final class BenchPeerCommand extends UpCommand {
       description = "Serve locks instead: one for each session, or one for all.")
   private LockUse locks;
 
-  @Option(names = "--lock-role", description = "Serve locks only while the peer has this role in the lock group.")
+  @Option(
+      names = "--lock-role",
+      description = "Serve locks only while the peer has this role in the lock group.")
   private Role lockRole = Role.LEADER;
 
   @Override
@@ -107,15 +109,15 @@ final class BenchPeerCommand extends UpCommand {
 
   /** Acquires and releases a lock, under a session that no other request uses meanwhile. */
   private CompletionStage<Long> lockOnce(Mesh mesh, Queue<Session> idle) {
-    Duration patience = Duration.ofMinutes(1);
+    Duration timeout = Duration.ofMinutes(1);
     return Optional.ofNullable(idle.poll())
         .map(CompletableFuture::completedStage)
-        .orElseGet(() -> mesh.openSession(GROUP, patience))
+        .orElseGet(() -> mesh.openSession(GROUP, timeout))
         .thenCompose(
             session ->
                 session
                     .lock(locks == LockUse.CONTENDED ? GROUP : session.id())
-                    .acquire(patience)
+                    .acquire(timeout)
                     .thenCompose(lease -> lease.release().thenApply(done -> lease.token()))
                     .whenComplete((token, failure) -> idle.add(session)));
   }

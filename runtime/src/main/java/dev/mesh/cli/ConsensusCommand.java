@@ -77,7 +77,7 @@ final class ConsensusCommand implements Runnable {
       description = "List the peers that were caught lying. --json includes the proofs.")
   void evidence(@Mixin ClientOptions mesh) {
     JsonNode all = mesh.client().get("/v1/consensus/evidence");
-    String[] columns = {"time", "accused", "kind", "witness", "verified", "detail"};
+    String[] columns = {"time", "accused", "kind", "reporter", "verified", "detail"};
     Table table = new Table(columns);
     all.forEach(it -> table.row(Stream.of(columns).map(name -> it.path(name).asText()).toArray()));
     mesh.print(

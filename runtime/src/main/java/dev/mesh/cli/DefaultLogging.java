@@ -73,9 +73,9 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     // Unreachable peers are normal, and the mesh reports them.
     loggers.getLogger("org.apache.pekko.stream.Materializer").setLevel(Level.OFF);
     loggers.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
-    // This logger warns of every retry while a cluster forms, several times a second.
+    // Pekko warns of late heartbeats, but the mesh has its own failure detector.
     loggers.getLogger("org.apache.pekko.remote.PhiAccrualFailureDetector").setLevel(Level.ERROR);
-    // These loggers warn of clients' mistakes, and of a feature that the tools do not use.
+    // Most warnings of the MCP library are about mistakes of clients.
     loggers.getLogger("io.modelcontextprotocol").setLevel(Level.ERROR);
     loggers.getLogger("io.modelcontextprotocol.modern.server.McpServer").setLevel(Level.WARN);
     // This logger reports that a port is in use, but "mesh up" already prints that error.

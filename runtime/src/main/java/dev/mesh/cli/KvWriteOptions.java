@@ -21,7 +21,8 @@ final class KvWriteOptions extends KvOptions {
   @Option(
       names = "--session",
       paramLabel = "ID",
-      description = "Delete the entry when this session ends. 'mesh lock' passes its session in MESH_SESSION.")
+      description =
+          "Delete the entry when this session ends. 'mesh lock' passes its session in MESH_SESSION.")
   private String session;
 
   /** Returns the route that writes the key. */

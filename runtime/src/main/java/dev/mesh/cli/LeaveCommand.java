@@ -77,7 +77,8 @@ final class LeaveCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns whether the peer has left. A peer that has left also stops. So if this command was talking to the leaving peer and now gets no answer from any peer, the leave counts as complete.
+   * Returns whether the peer has left. A peer that has left also stops. So if this command was
+   * talking to the leaving peer and now gets no answer from any peer, the leave counts as complete.
    */
   private static boolean hasLeft(MeshClient client, String id, String answering) {
     try {

@@ -29,6 +29,7 @@ import dev.mesh.cli.task.TasksCommand;
 import dev.mesh.client.ClientException;
 import dev.mesh.persistence.Failures;
 import java.io.PrintWriter;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
@@ -39,8 +40,8 @@ import picocli.CommandLine.Spec;
 /**
  * The command {@code mesh}: the list of its commands, and how their failures end the process.
  *
- * <p>To add a command, write a class with picocli's {@code @Command} and list it below in {@code
- * subcommands}. A command that asks a peer has a {@code @Mixin} {@link
+ * <p>To add a command, write a class with picocli's {@code @Command} and list it in {@link
+ * #COMMANDS}. A command that asks a peer has a {@code @Mixin} {@link
  * dev.mesh.cli.client.ClientOptions}, which provides {@code --mesh}, {@code --json}, a client and
  * the console; {@link DrainCommand} is a short example. To fail, throw a {@link CliException} with
  * an {@link ExitCode}.
@@ -57,46 +58,47 @@ import picocli.CommandLine.Spec;
           + " (your token), MESH_KEYS (key file for a secure mesh), MESH_JAVA_OPTS (options for the JVM).",
       "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 no quorum or no peer reachable, 4 timed out,"
           + " 5 some tasks failed."
-    },
-    subcommands = {
-      DemoCommand.class,
-      UpCommand.class,
-      RunCommand.class,
-      SubmitCommand.class,
-      TaskCommand.class,
-      TasksCommand.class,
-      CancelCommand.class,
-      RetryCommand.class,
-      SignalCommand.class,
-      ScheduleCommand.class,
-      TaskGroupCommand.class,
-      PauseCommand.class,
-      PauseCommand.Resume.class,
-      KvCommand.class,
-      LockCommand.class,
-      LocksCommand.class,
-      ProposeCommand.class,
-      VoteCommand.class,
-      DecisionCommand.class,
-      PeersCommand.class,
-      EventsCommand.class,
-      StatusCommand.class,
-      ConsensusCommand.class,
-      DrainCommand.class,
-      LeaveCommand.class,
-      ForgetCommand.class,
-      DoctorCommand.class,
-      BackupCommand.class,
-      RestoreCommand.class,
-      KeysCommand.class,
-      TokenCommand.class,
-      McpCommand.class,
-      LogCommand.class,
-      BenchCommand.class,
-      CompletionCommand.class,
-      HelpCommand.class
     })
 public final class Main implements Runnable {
+  private static final List<Class<?>> COMMANDS =
+      List.of(
+          DemoCommand.class,
+          UpCommand.class,
+          RunCommand.class,
+          SubmitCommand.class,
+          TaskCommand.class,
+          TasksCommand.class,
+          CancelCommand.class,
+          RetryCommand.class,
+          SignalCommand.class,
+          ScheduleCommand.class,
+          TaskGroupCommand.class,
+          PauseCommand.class,
+          PauseCommand.Resume.class,
+          KvCommand.class,
+          LockCommand.class,
+          LocksCommand.class,
+          ProposeCommand.class,
+          VoteCommand.class,
+          DecisionCommand.class,
+          PeersCommand.class,
+          EventsCommand.class,
+          StatusCommand.class,
+          ConsensusCommand.class,
+          DrainCommand.class,
+          LeaveCommand.class,
+          ForgetCommand.class,
+          DoctorCommand.class,
+          BackupCommand.class,
+          RestoreCommand.class,
+          KeysCommand.class,
+          TokenCommand.class,
+          McpCommand.class,
+          LogCommand.class,
+          BenchCommand.class,
+          CompletionCommand.class,
+          HelpCommand.class);
+
   @Spec private CommandSpec spec;
 
   /** Runs one command and ends the process with its exit code. */
@@ -114,12 +116,26 @@ public final class Main implements Runnable {
 
   /** Runs one command in this process and returns its exit code. */
   public static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(args);
+    return commandLine(args).setOut(out).setErr(err).execute(args);
   }
 
-  static CommandLine commandLine() {
-    return new CommandLine(new Main())
-        .setExpandAtFiles(false)
+  /**
+   * Returns the commands that {@code args} need. That is usually one command, because picocli takes
+   * longer to read all commands than most of them take to run.
+   */
+  private static List<Class<?>> commandsFor(String... args) {
+    return COMMANDS.stream()
+        .filter(it -> args.length > 0 && it.getAnnotation(Command.class).name().equals(args[0]))
+        .filter(it -> it != HelpCommand.class && it != CompletionCommand.class)
+        .findFirst()
+        .map(List::<Class<?>>of)
+        .orElse(COMMANDS);
+  }
+
+  private static CommandLine commandLine(String... args) {
+    CommandLine mesh = new CommandLine(new Main());
+    commandsFor(args).forEach(mesh::addSubcommand);
+    return mesh.setExpandAtFiles(false)
         .setColorScheme(CommandLine.Help.defaultColorScheme(Console.ansi()))
         .setParameterExceptionHandler(Main::reportWrongUsage)
         .setExecutionExceptionHandler(Main::reportFailure);

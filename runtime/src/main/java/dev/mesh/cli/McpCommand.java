@@ -40,7 +40,7 @@ final class McpCommand implements Callable<Integer> {
    */
   private static final int MAX_REQUESTS = 64;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(55);
   private static final int INTERNAL_ERROR = -32603;
   private static final String ALL_TOOLS = "&tools=all";
@@ -81,7 +81,7 @@ final class McpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    MeshClient client = mesh.client(PATIENCE, ANSWER_TIMEOUT);
+    MeshClient client = mesh.client(RETRY_TIMEOUT, ANSWER_TIMEOUT);
     Console console = mesh.console();
     String member = member();
     String query = all ? member + ALL_TOOLS : member;

@@ -6,10 +6,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +21,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * {@code mesh status}: reports whether the mesh works, what is wrong, and whether one more peer can
@@ -35,12 +39,51 @@ final class StatusCommand implements Callable<Integer> {
   private static final Map<String, Integer> EXIT_CODES =
       Map.of("healthy", ExitCode.DONE, "degraded", ExitCode.FAILED);
 
+  private static final long WATCH_PAUSE_MILLIS = 2_000;
+  private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
+
   @Mixin private ClientOptions mesh;
+
+  @Option(names = "--watch", description = "Report again every 2 seconds, until Ctrl-C.")
+  private boolean watch;
 
   @Override
   public Integer call() {
-    Console console = mesh.console();
     MeshClient client = mesh.client();
+    return watch ? watch(client, mesh.console()) : report(client, mesh.console());
+  }
+
+  /**
+   * Reports until the output is closed. Continues while no peer answers, for example during a
+   * restart.
+   */
+  private int watch(MeshClient client, Console console) {
+    while (!console.isClosed()) {
+      try {
+        report(client, console);
+      } catch (ClientException e) {
+        if (ExitCode.of(e) != ExitCode.NO_QUORUM) {
+          throw e;
+        }
+        beginReport(console);
+        console.report("mesh: " + e.getMessage());
+      }
+      Pause.millis(WATCH_PAUSE_MILLIS);
+    }
+    return ExitCode.DONE;
+  }
+
+  /** Separates a report from the one before. On a terminal, the new report replaces the old one. */
+  private void beginReport(Console console) {
+    if (watch && !mesh.json()) {
+      console.print(
+          (Console.isTerminal(1) ? CLEAR_SCREEN : "\n")
+              + "time    "
+              + Instant.now().truncatedTo(ChronoUnit.SECONDS));
+    }
+  }
+
+  private int report(MeshClient client, Console console) {
     ObjectNode status = (ObjectNode) client.get("/v1/health");
     boolean starting = status.path("status").asText().equals("starting");
     JsonNode peers = client.get("/v1/peers");
@@ -57,6 +100,7 @@ final class StatusCommand implements Callable<Integer> {
       }
       console.print(status);
     } else {
+      beginReport(console);
       print(status, console);
       print(groups, "raft", List.of("leader", "term", "commit", "applied", "lag"), console);
       print(groups, "pbft", List.of("primary", "view", "commit", "applied", "tolerates"), console);
@@ -136,7 +180,10 @@ final class StatusCommand implements Callable<Integer> {
         .toArray(String[]::new);
   }
 
-  /** Lists the members other than the leader or primary, and notes anything unusual about each member. */
+  /**
+   * Lists the members other than the leader or primary, and notes anything unusual about each
+   * member.
+   */
   private static String others(JsonNode group) {
     List<String> others = new ArrayList<>();
     for (JsonNode member : group.path("members")) {

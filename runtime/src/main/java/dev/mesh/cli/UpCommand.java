@@ -53,7 +53,8 @@ class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * Stops the peer after a signal. Then halts the JVM, so that the process exits with 0 instead of the signal's exit code.
+   * Stops the peer after a signal. Then halts the JVM, so that the process exits with 0 instead of
+   * the signal's exit code.
    */
   private static void stop(MeshNode node) {
     if (!node.ended().toCompletableFuture().isDone()) {

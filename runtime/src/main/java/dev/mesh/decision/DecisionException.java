@@ -10,7 +10,10 @@ public final class DecisionException extends RuntimeException {
     INVALID(400),
     NOT_A_VOTER(403),
     NOT_FOUND(404),
-    /** Another decision has this id, the voter has already voted differently, or the deadline has passed. */
+    /**
+     * Another decision has this id, the voter has already voted differently, or the deadline has
+     * passed.
+     */
     CONFLICT(409),
     TOO_LARGE(413),
     /** Too many decisions or calls are open; try again later. */

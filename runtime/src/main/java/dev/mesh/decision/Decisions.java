@@ -59,7 +59,10 @@ public interface Decisions {
   /** Acts on approved decisions. */
   @FunctionalInterface
   interface Handler {
-    /** Carries out an approved motion. A normal return confirms that the work is done. This method may block. */
+    /**
+     * Carries out an approved motion. A normal return confirms that the work is done. This method
+     * may block.
+     */
     void handle(Motion motion) throws Exception;
   }
 

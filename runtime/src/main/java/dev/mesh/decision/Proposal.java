@@ -12,7 +12,8 @@ import java.util.Set;
  * A question for voters. Immutable: each method returns a changed copy, or throws a {@link
  * DecisionException} for an invalid value.
  *
- * @param id makes it safe to repeat the proposal; if empty, the mesh chooses an id. Must be empty for gossip and pBFT
+ * @param id makes it safe to repeat the proposal; if empty, the mesh chooses an id. Must be empty
+ *     for gossip and pBFT
  * @param type selects the validator, and the handler of the approved decision
  * @param body any text, usually JSON
  * @param voters the ids of peers or the names of agents; empty for all registered peers, or all
@@ -49,7 +50,10 @@ public record Proposal(
     }
   }
 
-  /** Returns a proposal on which all peers vote through Raft, with the default threshold and deadline. */
+  /**
+   * Returns a proposal on which all peers vote through Raft, with the default threshold and
+   * deadline.
+   */
   public static Proposal of(String body) {
     return new Proposal(
         Optional.empty(),

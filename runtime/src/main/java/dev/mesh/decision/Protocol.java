@@ -12,8 +12,8 @@ public enum Protocol {
   RAFT(Duration.ofDays(30)),
 
   /**
-   * A pBFT group orders the votes, and each voter signs its own vote. The outcome is the same at all
-   * correct peers, even if f of the 3f + 1 replicas lie. Voters are names from the trust list.
+   * A pBFT group orders the votes, and each voter signs its own vote. The outcome is the same at
+   * all correct peers, even if f of the 3f + 1 replicas lie. Voters are names from the trust list.
    */
   PBFT(Duration.ofDays(30)),
 
@@ -24,7 +24,8 @@ public enum Protocol {
   GOSSIP(Duration.ofHours(1));
 
   /**
-   * The id prefix of decisions that use gossip. The prefix lets a peer find such a decision without asking a majority.
+   * The id prefix of decisions that use gossip. The prefix lets a peer find such a decision without
+   * asking a majority.
    */
   public static final String GOSSIP_PREFIX = "gossip-";
 

@@ -73,7 +73,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
   }
 
   /** This peer was declared failed, because it was frozen or cut off for a while. */
-  public record Condemned(PeerId by) implements What {
+  public record FailureRefuted(PeerId by) implements What {
     @Override
     public String text() {
       return by + " has declared this peer failed";

@@ -86,7 +86,8 @@ public final class MeshEvents {
   }
 
   /**
-   * Returns the id of the latest event. If there is none yet, returns a number smaller than the id that the first event will get.
+   * Returns the id of the latest event. If there is none yet, returns a number smaller than the id
+   * that the first event will get.
    */
   public synchronized long latestId() {
     return nextId - 1;
@@ -114,7 +115,8 @@ public final class MeshEvents {
   }
 
   /**
-   * Calls {@code listener} with each event from now on. The listener runs on the thread that records the event, so it must not block, and it may be called by several threads at once.
+   * Calls {@code listener} with each event from now on. The listener runs on the thread that
+   * records the event, so it must not block, and it may be called by several threads at once.
    *
    * @return ends the subscription when it is closed
    * @throws IllegalStateException if there are {@value #MAX_LISTENERS} already

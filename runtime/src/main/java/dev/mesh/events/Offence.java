@@ -35,9 +35,10 @@ public record Offence(Kind kind, PeerId accused, String detail, Bytes proof) {
   }
 
   /**
-   * An offence with its witness.
+   * An offence with its reporter.
    *
-   * @param isVerified whether this peer has seen the offence or checked its proof; if false, this peer knows of the offence only from the witness's report
+   * @param isVerified whether this peer has seen the offence or checked its proof; if false, this
+   *     peer knows of the offence only from the reporter's report
    */
-  public record Sighting(Offence offence, PeerId witness, Instant time, boolean isVerified) {}
+  public record Sighting(Offence offence, PeerId reporter, Instant time, boolean isVerified) {}
 }

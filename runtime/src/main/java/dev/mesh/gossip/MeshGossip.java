@@ -13,8 +13,9 @@ import java.util.function.DoubleSupplier;
  * writers' clocks.
  *
  * <p>Entries live in the peers' heaps. Use {@link dev.mesh.memory.Memory} for values that must be
- * kept or agreed on. A peer holds up to 4096 entries; a deleted entry counts towards this limit for another 10 minutes.
- * A key has up to 256 bytes in UTF-8, a value up to 4 KiB. Thread-safe; nothing here blocks.
+ * kept or agreed on. A peer holds up to 4096 entries; a deleted entry counts towards this limit for
+ * another 10 minutes. A key has up to 256 bytes in UTF-8, a value up to 4 KiB. Thread-safe; nothing
+ * here blocks.
  */
 public interface MeshGossip {
 

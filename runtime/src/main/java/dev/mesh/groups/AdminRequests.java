@@ -12,9 +12,9 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * One replica's unanswered requests to change the group's members or its leader. Their number is bounded,
- * because the core takes one change at a time and refuses others. Used by the {@link RaftReplica}
- * alone.
+ * One replica's unanswered requests to change the group's members or its leader. Their number is
+ * bounded, because the core takes one change at a time and refuses others. Used by the {@link
+ * RaftReplica} alone.
  */
 final class AdminRequests {
   private final PeerId self;

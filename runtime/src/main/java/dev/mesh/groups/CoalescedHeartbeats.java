@@ -16,9 +16,10 @@ import java.util.function.Consumer;
 
 /**
  * Handles the short heartbeats of all groups of this peer together, because an idle peer does
- * little else. (A short heartbeat is the minimal form that a leader sends to an up-to-date follower.) These heartbeats bypass the replicas' mailboxes. All heartbeats to another peer travel in one
- * frame. Answers wait for this peer's own next heartbeats, and share the frame with them. Used only
- * on the event loop.
+ * little else. (A short heartbeat is the minimal form that a leader sends to an up-to-date
+ * follower.) These heartbeats bypass the replicas' mailboxes. All heartbeats to another peer travel
+ * in one frame. Answers wait for this peer's own next heartbeats, and share the frame with them.
+ * Used only on the event loop.
  */
 final class CoalescedHeartbeats {
   private final EventLoop loop;
@@ -78,7 +79,8 @@ final class CoalescedHeartbeats {
   }
 
   /**
-   * Sends the waiting messages at the end of this turn, after all groups have added their due heartbeats.
+   * Sends the waiting messages at the end of this turn, after all groups have added their due
+   * heartbeats.
    */
   private void sendSoon() {
     if (!isDue) {

@@ -5,7 +5,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Asks a replica whether it may be erased, because the directory no longer lists its peer as a
- * member. The replica answers with {@link ReplicaManager.RemovalConfirmed}, unless a later entry in the replica's log has made the peer a member again.
+ * member. The replica answers with {@link ReplicaManager.RemovalConfirmed}, unless a later entry in
+ * the replica's log has made the peer a member again.
  *
  * @param membersIndex the entry of the group's log that the directory's list of members comes from
  */

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * peers refuse its streams. Thread-safe.
  *
  * <p>Whenever another peer opens a stream, this peer checks the sender against the latest known
- * directory. After a start, this peer uses the directory on its disk, so the rule holds before any group has a
- * leader.
+ * directory. After a start, this peer uses the directory on its disk, so the rule holds before any
+ * group has a leader.
  */
 public final class PeerAdmission {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAdmission.class);
@@ -33,7 +33,8 @@ public final class PeerAdmission {
   private volatile boolean silenced;
 
   /**
-   * @param stamp the stamp of this peer's data folder: a growing number that reveals an old copy of the folder
+   * @param stamp the stamp of this peer's data folder: a growing number that reveals an old copy of
+   *     the folder
    * @param directory the latest directory that this peer knows
    */
   public PeerAdmission(PeerId self, FoundedMesh mesh, long stamp, Directory directory) {

@@ -241,8 +241,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   // Timers and heartbeats.
 
   /**
-   * Handles the heartbeat timer at once. The other timers go through the mailbox, so that the core first
-   * gets the leader's messages that have already arrived.
+   * Handles the heartbeat timer at once. The other timers go through the mailbox, so that the core
+   * first gets the leader's messages that have already arrived.
    */
   private void onTimer(Timer timer) {
     Input fired = new Input.TimerFired(timer);
@@ -265,7 +265,10 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     return timers.isSet(fired.timer()) ? this : step(new Input.TimerFired(fired.timer()));
   }
 
-  /** Handles a short heartbeat or the answer to one, and flushes at once. A follower's answer needs no flush unless it has a newer term. */
+  /**
+   * Handles a short heartbeat or the answer to one, and flushes at once. A follower's answer needs
+   * no flush unless it has a newer term.
+   */
   private void onShortHeartbeat(RaftEnvelope heartbeat) {
     Input received = heartbeat.toInput();
     if (!stepIdle(received)) {

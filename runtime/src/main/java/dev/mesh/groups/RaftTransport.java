@@ -12,7 +12,8 @@ interface RaftTransport {
   void send(PeerId to, Message message);
 
   /**
-   * Sets the receiver of short heartbeats; pass empty when the replica ends. These heartbeats bypass the replica's mailbox, which would otherwise cause most of an idle peer's work.
+   * Sets the receiver of short heartbeats; pass empty when the replica ends. These heartbeats
+   * bypass the replica's mailbox, which would otherwise cause most of an idle peer's work.
    */
   void onShortHeartbeat(Optional<Consumer<RaftEnvelope>> receiver);
 }

@@ -86,7 +86,8 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   /**
    * The dependencies of the manager.
    *
-   * @param directory the latest directory that this peer knows; {@link InitialDirectory} if there is none yet
+   * @param directory the latest directory that this peer knows; {@link InitialDirectory} if there
+   *     is none yet
    * @param machines opens the groups' state machines
    */
   public record Environment(
@@ -115,7 +116,9 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
       ServiceMessages services,
       ActorProxy<LinkResolver.Command> links) {}
 
-  /** Callbacks to the peer that runs the manager. Called from several threads; no method may block. */
+  /**
+   * Callbacks to the peer that runs the manager. Called from several threads; no method may block.
+   */
   public interface Host {
     /** Returns why this peer accepts no writes at the moment; empty if it does accept them. */
     Optional<String> writeRefusal();

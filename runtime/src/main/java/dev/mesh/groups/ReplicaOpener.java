@@ -78,7 +78,7 @@ final class ReplicaOpener {
     return new RaftTransport() {
       @Override
       public void send(PeerId to, Message message) {
-        if (!isOfLeader(message) || environment.host().writeRefusal().isEmpty()) {
+        if (!isLeaderMessage(message) || environment.host().writeRefusal().isEmpty()) {
           streams.send(to, new LinkMessage(group, incarnation, message));
         }
       }
@@ -96,7 +96,7 @@ final class ReplicaOpener {
    * could not reach it, even if its streams still work. The peer still acts as a follower and
    * votes.
    */
-  private static boolean isOfLeader(Message message) {
+  private static boolean isLeaderMessage(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.ShortHeartbeat
         || message instanceof Message.InstallSnapshot

@@ -25,8 +25,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * votes nor leads, and leaves the files as they are: another version of the program may be able to
  * read them.
  *
- * <p>Once enough other replicas are up to date, this actor asks the group to remove this peer. The files are
- * then erased, and the peer joins again as a learner that copies the state of the others.
+ * <p>Once enough other replicas are up to date, this actor asks the group to remove this peer. The
+ * files are then erased, and the peer joins again as a learner that copies the state of the others.
  *
  * <p>In a mesh of two, the other replica alone cannot elect a leader, so the group cannot repair
  * itself. {@code mesh status} then tells the operator what to do.

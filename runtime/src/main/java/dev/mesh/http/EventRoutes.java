@@ -51,7 +51,10 @@ final class EventRoutes extends AllDirectives {
         });
   }
 
-  /** Returns a source of wake-up signals. The source emits once immediately, and at least once after each event. */
+  /**
+   * Returns a source of wake-up signals. The source emits once immediately, and at least once after
+   * each event.
+   */
   private Source<Done, NotUsed> news() {
     return Source.<Done>queue(1)
         .watchTermination(

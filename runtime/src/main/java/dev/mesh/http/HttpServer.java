@@ -39,7 +39,10 @@ public final class HttpServer {
   /** How long running requests may continue after {@link #stop}. */
   private static final Duration REQUEST_GRACE = Duration.ofMillis(400);
 
-  /** How long the last responses may take to reach their clients after {@link #REQUEST_GRACE}, on a busy machine. */
+  /**
+   * How long the last responses may take to reach their clients after {@link #REQUEST_GRACE}, on a
+   * busy machine.
+   */
   private static final Duration RESPONSE_GRACE = Duration.ofMillis(1_600);
 
   /**
@@ -50,7 +53,10 @@ public final class HttpServer {
 
   private static final long CHECK_MILLIS = 20;
 
-  /** The maximum number of open connections; further clients wait. Watches may use half of the connections, see {@code mesh.memory.max-watches}. */
+  /**
+   * The maximum number of open connections; further clients wait. Watches may use half of the
+   * connections, see {@code mesh.memory.max-watches}.
+   */
   private static final int MAX_CONNECTIONS = 4096;
 
   private final ActorSystem system;
@@ -134,7 +140,8 @@ public final class HttpServer {
 
   /**
    * Waits until the stream of each connection has ended. Pekko HTTP reports its termination while
-   * the last responses are still on their way to the sockets, and terminating the actor system then would drop those responses.
+   * the last responses are still on their way to the sockets, and terminating the actor system then
+   * would drop those responses.
    */
   private CompletionStage<Void> awaitClosedConnections(long deadlineNanos) {
     Executor later =
@@ -201,6 +208,9 @@ public final class HttpServer {
                 Map.entry("pekko.actor.default-dispatcher.executor", "thread-pool-executor"),
                 Map.entry("pekko.actor.default-dispatcher.thread-pool-executor.fixed-pool-size", 2),
                 Map.entry("pekko.scheduler.implementation", "dev.mesh.node.TicklessScheduler"),
+                // This system serializes nothing, and the modules are slow to load.
+                Map.entry("pekko.serialization.jackson.jackson-modules", List.of()),
+                Map.entry("pekko.java-flight-recorder.enabled", "off"),
                 Map.entry("pekko.http.server.server-header", "mesh"),
                 Map.entry("pekko.http.server.max-connections", MAX_CONNECTIONS),
                 Map.entry("pekko.http.server.backlog", MAX_CONNECTIONS),

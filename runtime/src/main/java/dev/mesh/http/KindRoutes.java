@@ -14,7 +14,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes below {@code /v1/kinds}: pause a kind of task, so that its waiting tasks do not start, and resume the kind. Each answer lists the kinds that are paused.
+ * The routes below {@code /v1/kinds}: pause a kind of task, so that its waiting tasks do not start,
+ * and resume the kind. Each answer lists the kinds that are paused.
  */
 final class KindRoutes extends AllDirectives {
   private final MeshApi mesh;

@@ -23,9 +23,9 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live page ({@link PageRoutes}). The route reads each path about once a
- * second with the caller's rights, and sends the answer as the server-sent event {@code NAME}
- * whenever the answer has changed.
+ * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live page ({@link
+ * PageRoutes}). The route reads each path about once a second with the caller's rights, and sends
+ * the answer as the server-sent event {@code NAME} whenever the answer has changed.
  */
 final class LiveRoutes extends AllDirectives {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");
@@ -38,11 +38,12 @@ final class LiveRoutes extends AllDirectives {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * The delay before a read is repeated, as a multiple of the read's duration. It limits the cost of slow reads, such as a search through many tasks.
+   * The delay before a read is repeated, as a multiple of the read's duration. It limits the cost
+   * of slow reads, such as a search through many tasks.
    */
-  private static final int REST_FACTOR = 5;
+  private static final int PAUSE_FACTOR = 5;
 
-  private static final Duration MAX_REST = Duration.ofSeconds(20);
+  private static final Duration MAX_AGE_EPOCHS = Duration.ofSeconds(20);
 
   private final Route readable;
   private final ActorSystem system;
@@ -109,8 +110,8 @@ final class LiveRoutes extends AllDirectives {
                         dueNanos.set(
                             startNanos
                                 + Math.min(
-                                    REST_FACTOR * (System.nanoTime() - startNanos),
-                                    MAX_REST.toNanos()));
+                                    PAUSE_FACTOR * (System.nanoTime() - startNanos),
+                                    MAX_AGE_EPOCHS.toNanos()));
                         return List.of(event(name, answer));
                       });
             })

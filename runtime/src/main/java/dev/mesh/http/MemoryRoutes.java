@@ -84,7 +84,10 @@ final class MemoryRoutes extends AllDirectives {
             }));
   }
 
-  /** Answers a version mismatch with the current version as the {@code ETag}, so that the client can retry without reading the key first. */
+  /**
+   * Answers a version mismatch with the current version as the {@code ETag}, so that the client can
+   * retry without reading the key first.
+   */
   private static HttpResponse mismatchWithVersion(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
     if (cause instanceof MismatchException mismatch && mismatch.current() != Memory.ABSENT) {

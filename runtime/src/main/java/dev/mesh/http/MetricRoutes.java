@@ -37,7 +37,8 @@ final class MetricRoutes extends AllDirectives {
       ContentTypes.parse("text/plain; version=0.0.4; charset=UTF-8");
 
   /**
-   * Matches the path prefix that becomes a request's Prometheus label. Clients choose the rest of the path freely, so the full path would create an unbounded number of labels.
+   * Matches the path prefix that becomes a request's Prometheus label. Clients choose the rest of
+   * the path freely, so the full path would create an unbounded number of labels.
    */
   private static final Pattern ROUTE =
       Pattern.compile(

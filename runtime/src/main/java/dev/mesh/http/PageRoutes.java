@@ -9,7 +9,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the live page: the files in the resource folder {@code mesh-page}. The files contain no mesh data, so they are served without a token.
+ * Serves the live page: the files in the resource folder {@code mesh-page}. The files contain no
+ * mesh data, so they are served without a token.
  */
 final class PageRoutes extends AllDirectives {
   private static final Pattern FILE = Pattern.compile("[a-z]+\\.(?:js|css|svg)");

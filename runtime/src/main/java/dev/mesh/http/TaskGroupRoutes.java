@@ -19,7 +19,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and record the beginning and end of the job that these tasks form.
+ * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and record the
+ * beginning and end of the job that these tasks form.
  */
 final class TaskGroupRoutes extends AllDirectives {
   private final MeshApi mesh;
@@ -52,7 +53,8 @@ final class TaskGroupRoutes extends AllDirectives {
   }
 
   /**
-   * Ends a job. The task counts are absent if the mesh stores none of the job's tasks, for example because the job had no inputs.
+   * Ends a job. The task counts are absent if the mesh stores none of the job's tasks, for example
+   * because the job had no inputs.
    */
   private CompletionStage<ObjectNode> end(Tasks tasks, String name) {
     return tasks

@@ -27,7 +27,8 @@ import org.apache.pekko.util.ByteStringBuilder;
  *
  * <p>Lines are submitted in bounded batches, one batch at a time, which slows down a client that
  * sends faster than the mesh accepts. Some clients read no answers until they have sent everything,
- * so a bounded buffer keeps the answers for them. When the buffer is full, the server stops reading.
+ * so a bounded buffer keeps the answers for them. When the buffer is full, the server stops
+ * reading.
  */
 final class TaskLines {
   private static final Duration BATCH_DELAY = Duration.ofMillis(20);

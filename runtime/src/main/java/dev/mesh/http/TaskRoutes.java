@@ -11,6 +11,7 @@ import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.persistence.Stages;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
@@ -95,7 +96,9 @@ final class TaskRoutes extends AllDirectives {
   }
 
   /**
-   * Submits the tasks of an NDJSON body. A body that fits into one batch is read completely before the response begins. For a longer body, the response begins while the body is still arriving; Pekko closes such a connection afterwards.
+   * Submits the tasks of an NDJSON body. A body that fits into one batch is read completely before
+   * the response begins. For a longer body, the response begins while the body is still arriving;
+   * Pekko closes such a connection afterwards.
    */
   private CompletionStage<HttpResponse> submitLines(HttpRequest request) {
     RequestEntity entity = request.entity();
@@ -190,13 +193,10 @@ final class TaskRoutes extends AllDirectives {
           ids.forEach(Task::checkId);
           Optional<Duration> wait = Json.waitOf(query, settings.maxWait());
           Tasks tasks = tasks();
-          List<CompletableFuture<JsonNode>> answers =
-              ids.stream().map(id -> findOrError(tasks, id, wait).toCompletableFuture()).toList();
-          return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+          return Stages.each(ids, id -> findOrError(tasks, id, wait))
               .thenApply(
-                  done -> {
-                    ArrayNode json = JsonNodeFactory.instance.arrayNode();
-                    answers.forEach(answer -> json.add(answer.join()));
+                  answers -> {
+                    ArrayNode json = JsonNodeFactory.instance.arrayNode().addAll(answers);
                     return JsonResponses.markStale(isReadOnly(), JsonResponses.json(200, json));
                   });
         });

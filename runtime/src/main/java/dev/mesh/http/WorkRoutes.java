@@ -100,7 +100,10 @@ final class WorkRoutes extends AllDirectives {
         .orElseThrow(() -> Problem.missing("token", "17, from the claimed task"));
   }
 
-  /** Checks that the caller holds the task's lease, runs {@code call}, and answers with the updated task. */
+  /**
+   * Checks that the caller holds the task's lease, runs {@code call}, and answers with the updated
+   * task.
+   */
   private Route report(
       String id, BiFunction<TaskClaims, JsonNode, CompletionStage<TaskView>> call) {
     return answer(

@@ -6,7 +6,8 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Chooses one leader among candidates, in the order in which they have asked. A candidate's name is the owner name of its session. That name is the peer's id, unless the application has opened the
+ * Chooses one leader among candidates, in the order in which they have asked. A candidate's name is
+ * the owner name of its session. That name is the peer's id, unless the application has opened the
  * session. Stages fail with {@link LockException}. Thread-safe.
  */
 public interface Election {

@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Sessions and locks for programs outside the mesh. A program opens a session, and renews it at intervals shorter than the session's time-out. When the session ends, its locks are released. Every stage fails with
- * {@link LockException}. Thread-safe.
+ * Sessions and locks for programs outside the mesh. A program opens a session, and renews it at
+ * intervals shorter than the session's time-out. When the session ends, its locks are released.
+ * Every stage fails with {@link LockException}. Thread-safe.
  */
 public interface Locks {
   Duration SHORTEST_TIMEOUT = Duration.ofSeconds(2);

@@ -12,11 +12,15 @@ public interface MeshLock {
   String name();
 
   /**
-   * Waits for the lock, for at most {@code wait}; zero does not wait. The stage fails with {@link LockException}; its code is {@code HELD} if others still hold the lock after the wait. Cancelling the future
-   * withdraws the request.
+   * Waits for the lock, for at most {@code wait}; zero does not wait. The stage fails with {@link
+   * LockException}; its code is {@code HELD} if others still hold the lock after the wait.
+   * Cancelling the future withdraws the request.
    */
   CompletionStage<Lease> acquire(Duration wait);
 
-  /** Waits like {@link #acquire}, but completes with an empty result if others still hold the lock after the wait. */
+  /**
+   * Waits like {@link #acquire}, but completes with an empty result if others still hold the lock
+   * after the wait.
+   */
   CompletionStage<Optional<Lease>> tryAcquire(Duration wait);
 }

@@ -22,7 +22,8 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import reactor.core.publisher.Mono;
 
 /**
- * The transport "Streamable HTTP": reads one JSON-RPC message, and passes it to the server for the message's MCP revision.
+ * The transport "Streamable HTTP": reads one JSON-RPC message, and passes it to the server for the
+ * message's MCP revision.
  */
 final class Endpoint {
   private final ModernServer modern;

@@ -16,7 +16,8 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The route {@code /mcp}. The MCP SDK is loaded at the first request, because most peers never need the SDK.
+ * The route {@code /mcp}. The MCP SDK is loaded at the first request, because most peers never need
+ * the SDK.
  */
 public final class McpRoute extends AllDirectives {
   private final MeshApi mesh;

@@ -42,7 +42,9 @@ final class ModernServer implements McpAsyncToolRepository {
             .build();
   }
 
-  /** Answers a request. This server never streams results, so each request has exactly one response. */
+  /**
+   * Answers a request. This server never streams results, so each request has exactly one response.
+   */
   Mono<JsonRpc.JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
     return server
         .handle(Sdk.contextOf(agent), request)

@@ -34,7 +34,10 @@ final class TasksExtension implements McpFeature {
   private static final String GET = "tasks/get";
   private static final String CANCEL = "tasks/cancel";
 
-  /** The MCP method with which a client answers a task's request for input. The mesh's tasks never request input, so this method changes nothing. */
+  /**
+   * The MCP method with which a client answers a task's request for input. The mesh's tasks never
+   * request input, so this method changes nothing.
+   */
   private static final String UPDATE = "tasks/update";
 
   private static final int POLL_MILLIS = 1_000;
@@ -133,7 +136,8 @@ final class TasksExtension implements McpFeature {
   }
 
   /**
-   * Describes a task in the extension's terms. The extension reserves the status "failed" for protocol errors, so a failed task is reported as "completed".
+   * Describes a task in the extension's terms. The extension reserves the status "failed" for
+   * protocol errors, so a failed task is reported as "completed".
    */
   private static ObjectNode describe(ObjectNode task) {
     JsonNode history = task.path("history");

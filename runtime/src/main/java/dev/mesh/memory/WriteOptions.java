@@ -52,7 +52,8 @@ public record WriteOptions(
   }
 
   /**
-   * Returns a copy that binds the value to a session. The value is removed about a second after the session has ended.
+   * Returns a copy that binds the value to a session. The value is removed about a second after the
+   * session has ended.
    */
   public WriteOptions boundTo(String sessionId) {
     return new WriteOptions(expected, ttl, Optional.of(sessionId));

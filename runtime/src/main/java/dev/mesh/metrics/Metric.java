@@ -141,7 +141,10 @@ public enum Metric {
     return path.endsWith("Percent") ? value / 100 : value;
   }
 
-  /** Returns whether a word is part of the constant's name or of the path. Ignores case and all characters other than letters. */
+  /**
+   * Returns whether a word is part of the constant's name or of the path. Ignores case and all
+   * characters other than letters.
+   */
   public boolean isNamed(String word) {
     return letters(name() + path).contains(letters(word));
   }

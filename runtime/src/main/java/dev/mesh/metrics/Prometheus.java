@@ -21,7 +21,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Exports the {@link Metric}s, the durations of HTTP requests and the JVM's metrics to Prometheus, using Micrometer. Thread-safe.
+ * Exports the {@link Metric}s, the durations of HTTP requests and the JVM's metrics to Prometheus,
+ * using Micrometer. Thread-safe.
  */
 public final class Prometheus implements AutoCloseable {
   private static final Duration[] BUCKETS =
@@ -47,7 +48,8 @@ public final class Prometheus implements AutoCloseable {
   }
 
   /**
-   * Records how long an HTTP request took. Each new {@code route} creates new time series, so keep the number of distinct routes small.
+   * Records how long an HTTP request took. Each new {@code route} creates new time series, so keep
+   * the number of distinct routes small.
    */
   public void recordRequest(String route, String method, int status, long nanos) {
     Timer.builder("mesh.http.requests")
@@ -58,7 +60,10 @@ public final class Prometheus implements AutoCloseable {
         .record(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Returns the metrics in Prometheus's text format. Omits any {@link Metric} that is not in {@code latest}. */
+  /**
+   * Returns the metrics in Prometheus's text format. Omits any {@link Metric} that is not in {@code
+   * latest}.
+   */
   public synchronized String scrape(Map<Metric, Double> latest) {
     values = latest;
     for (Metric metric : Metric.values()) {

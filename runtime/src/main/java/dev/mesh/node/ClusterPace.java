@@ -1,4 +1,5 @@
 package dev.mesh.node;
+import org.apache.pekko.actor.typed.javadsl.Receive;
 
 import java.time.Duration;
 import java.util.List;
@@ -11,8 +12,11 @@ import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Speeds up the periodic work of Pekko's cluster while its membership is changing. At fixed intervals, the cluster gossips, promotes and removes members, and looks for unreachable members. {@code mesh-node.conf} makes these intervals long, so that an idle peer rarely wakes up.
- * After each change, and as long as a member is not up or not reachable, this actor requests the periodic work several times a second.
+ * Speeds up the periodic work of Pekko's cluster while its membership is changing. At fixed
+ * intervals, the cluster gossips, promotes and removes members, and looks for unreachable members.
+ * {@code mesh-node.conf} makes these intervals long, so that an idle peer rarely wakes up. After
+ * each change, and as long as a member is not up or not reachable, this actor requests the periodic
+ * work several times a second.
  *
  * <p>This actor is a child of the cluster's core, which handles the requests. These requests are
  * internal to Pekko; without them, the cluster would only be slower.

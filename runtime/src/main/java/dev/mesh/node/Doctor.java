@@ -78,7 +78,8 @@ public final class Doctor {
   }
 
   /**
-   * Logs the state of the machine in one line, and a warning for each problem. Does not check the ports, because starting the peer reveals any port that is in use.
+   * Logs the state of the machine in one line, and a warning for each problem. Does not check the
+   * ports, because starting the peer reveals any port that is in use.
    */
   public void logMachine() {
     List<Check> checks = examineMachine();
@@ -91,7 +92,10 @@ public final class Doctor {
     warn(checks);
   }
 
-  /** Checks the seeds in the background while the peer starts, and logs any problems. Ignores seeds that do not answer, which is normal during start-up. */
+  /**
+   * Checks the seeds in the background while the peer starts, and logs any problems. Ignores seeds
+   * that do not answer, which is normal during start-up.
+   */
   public void logSeeds(ActorSystem<?> system) {
     otherSeeds().forEach(seed -> new SeedChecks(system, seed).run().thenAccept(Doctor::warn));
   }
@@ -208,7 +212,9 @@ public final class Doctor {
   }
 
   /**
-   * Checks the seeds. For a new peer, the check listens on the peer's configured port, so an answer proves that connections work in both directions. If the peer has run before, the check does not use that port, because the peer may restart at any moment.
+   * Checks the seeds. For a new peer, the check listens on the peer's configured port, so an answer
+   * proves that connections work in both directions. If the peer has run before, the check does not
+   * use that port, because the peer may restart at any moment.
    */
   private List<Check> examineSeeds() {
     if (otherSeeds().isEmpty()) {

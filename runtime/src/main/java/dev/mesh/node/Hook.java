@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An operator's command from {@code mesh.hooks}. If the command fails, the failure is logged and the peer continues.
+ * An operator's command from {@code mesh.hooks}. If the command fails, the failure is logged and
+ * the peer continues.
  *
  * @param command empty if the operator has set none
  */
@@ -37,8 +38,8 @@ record Hook(String name, List<String> command, Duration timeout) {
   }
 
   /**
-   * Runs the command with {@code input} on its standard input. Returns the reason if the command fails; the stage
-   * itself never fails.
+   * Runs the command with {@code input} on its standard input. Returns the reason if the command
+   * fails; the stage itself never fails.
    */
   CompletionStage<Optional<String>> run(JsonNode input) {
     if (!isSet()) {
@@ -65,7 +66,10 @@ record Hook(String name, List<String> command, Duration timeout) {
     }
   }
 
-  /** Starts the command. The input is passed in a file, because writing to a pipe could block if the command does not read its input. */
+  /**
+   * Starts the command. The input is passed in a file, because writing to a pipe could block if the
+   * command does not read its input.
+   */
   private Process start(JsonNode input) throws IOException {
     Path file = Files.createTempFile("mesh-hook-", ".json");
     try {

@@ -67,7 +67,10 @@ public final class MeshNode implements AutoCloseable {
   /** How long an actor system may take to terminate. Long, because the machine may be busy. */
   private static final Duration TERMINATION_TIMEOUT = Duration.ofMinutes(1);
 
-  /** How long a stop may take. The process must exit within 3 s of a TERM signal, and the JVM's shutdown needs the rest of that time. */
+  /**
+   * How long a stop may take. The process must exit within 3 s of a TERM signal, and the JVM's
+   * shutdown needs the rest of that time.
+   */
   private static final Duration STOP_TIMEOUT = Duration.ofMillis(2400);
 
   private final Config config;
@@ -305,7 +308,10 @@ public final class MeshNode implements AutoCloseable {
     ended.handle((done, failure) -> null).join();
   }
 
-  /** Stops the peer as if it had crashed, without handing anything over. Returns when the peer has stopped. */
+  /**
+   * Stops the peer as if it had crashed, without handing anything over. Returns when the peer has
+   * stopped.
+   */
   public void abort() {
     isAborted = true;
     close();

@@ -90,8 +90,8 @@ final class MetricRecorder {
   }
 
   /**
-   * Stores the last readings, and writes a report that covers the time since the peer started. Returns the report,
-   * or an empty object if the write fails or times out.
+   * Stores the last readings, and writes a report that covers the time since the peer started.
+   * Returns the report, or an empty object if the write fails or times out.
    */
   CompletionStage<ObjectNode> writeLastReport() {
     return CompletableFuture.completedFuture(mesh)

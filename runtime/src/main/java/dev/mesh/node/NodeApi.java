@@ -38,7 +38,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Connects the HTTP server to the peer. The answers come from the current actor system; while there is no actor system, the peer is reported as starting.
+ * Connects the HTTP server to the peer. The answers come from the current actor system; while there
+ * is no actor system, the peer is reported as starting.
  */
 final class NodeApi implements MeshApi {
   private static final double MEMORY_WARNING = 0.8;

@@ -142,7 +142,10 @@ final class NodeConsensus implements ConsensusApi {
     return answer(how, NodeConsensus::change);
   }
 
-  /** Calls {@code how}, and converts its result or its failure to the types that {@link ConsensusApi} uses. */
+  /**
+   * Calls {@code how}, and converts its result or its failure to the types that {@link
+   * ConsensusApi} uses.
+   */
   private static <T, R> CompletionStage<R> answer(
       Supplier<CompletionStage<T>> how, Function<T, R> convert) {
     CompletionStage<T> done;
@@ -181,7 +184,9 @@ final class NodeConsensus implements ConsensusApi {
     };
   }
 
-  /** Converts the failure of a refused group operation to the {@link Problem} that the client sees. */
+  /**
+   * Converts the failure of a refused group operation to the {@link Problem} that the client sees.
+   */
   static Throwable problem(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
     if (cause instanceof GroupChangeException refusal) {

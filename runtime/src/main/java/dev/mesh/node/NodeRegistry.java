@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** Answers the HTTP server's requests to change the registry of peers. Group 0 replicates the registry. */
+/**
+ * Answers the HTTP server's requests to change the registry of peers. Group 0 replicates the
+ * registry.
+ */
 final class NodeRegistry implements RegistryApi {
   private final Mesh mesh;
 

@@ -26,7 +26,10 @@ record NodeSettings(
         Hook.of(root, "after-job"));
   }
 
-  /** Returns the maximum extra time that a stop needs to run the {@code beforeStop} hook and to leave the mesh. */
+  /**
+   * Returns the maximum extra time that a stop needs to run the {@code beforeStop} hook and to
+   * leave the mesh.
+   */
   Duration stopDelay() {
     return (leaveOnStop ? leaveTimeout : Duration.ZERO)
         .plus(

@@ -41,7 +41,10 @@ public final class ReadOnlyPeriods {
     return Optional.ofNullable(last);
   }
 
-  /** Returns how often a group of this peer got a new leader, or re-elected its leader in a new term. */
+  /**
+   * Returns how often a group of this peer got a new leader, or re-elected its leader in a new
+   * term.
+   */
   public synchronized long leaderChanges() {
     return leaderChanges;
   }

@@ -44,7 +44,10 @@ final class RemotingProxy implements AutoCloseable {
   private final Config config;
   private final Channel server;
 
-  /** The port of the current actor system. Until the first actor system has started, the port is 0 and connections fail. */
+  /**
+   * The port of the current actor system. Until the first actor system has started, the port is 0
+   * and connections fail.
+   */
   private volatile int innerPort;
 
   /** Listens where {@code config} tells Pekko to listen. */

@@ -23,7 +23,8 @@ record SeedChecks(ActorSystem<?> system, String seed) {
   private static final long MAX_SKEW_MILLIS = 1000;
 
   /**
-   * Runs the checks. Probes the seed more than once, because the first probe also opens the connections, and may be lost or slow.
+   * Runs the checks. Probes the seed more than once, because the first probe also opens the
+   * connections, and may be lost or slow.
    */
   CompletionStage<List<Check>> run() {
     return ask()
@@ -34,7 +35,7 @@ record SeedChecks(ActorSystem<?> system, String seed) {
 
   CompletionStage<List<Check>> runOrReportSilence() {
     String remedy =
-        "start it; check that both use --secure or neither, and that it can connect to port %d here"
+        "start the seed; use --secure at both peers or at neither; let the seed connect to port %d here"
             .formatted(system.address().getPort().orElseThrow());
     return run()
         .exceptionally(
@@ -60,7 +61,9 @@ record SeedChecks(ActorSystem<?> system, String seed) {
     return Behaviors.stopped();
   }
 
-  /** Checks the clock skew. Ignores the part of the difference that the round-trip time can explain. */
+  /**
+   * Checks the clock skew. Ignores the part of the difference that the round-trip time can explain.
+   */
   static Check clock(String seed, long sentMillis, long theirMillis, long receivedMillis) {
     long skewMillis = Math.max(sentMillis - theirMillis, theirMillis - receivedMillis);
     String found =

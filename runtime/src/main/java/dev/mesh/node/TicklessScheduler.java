@@ -23,9 +23,10 @@ import scala.concurrent.duration.FiniteDuration;
  * A scheduler for Pekko that sleeps until the next timer is due. Pekko's own scheduler wakes up 100
  * times a second, even in an idle peer.
  *
- * <p>One-shot timers fire within a millisecond of their due time. Repeated timers fire at multiples of
- * their interval, so that several timers share one wake-up. The second run may therefore come less
- * than an interval after the first. Set by {@code pekko.scheduler.implementation}. Thread-safe.
+ * <p>One-shot timers fire within a millisecond of their due time. Repeated timers fire at multiples
+ * of their interval, so that several timers share one wake-up. The second run may therefore come
+ * less than an interval after the first. Set by {@code pekko.scheduler.implementation}.
+ * Thread-safe.
  */
 public final class TicklessScheduler extends AbstractScheduler implements Closeable {
   /** Timers with a longer interval are not aligned, because they wake up the thread rarely. */

@@ -6,6 +6,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
 import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.statemachine.ReplicatedMachine;
+import dev.mesh.statemachine.inmemory.MachineAnswer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -18,8 +19,6 @@ import java.io.UncheckedIOException;
 final class HostedMachine implements ClientTable.Machine {
   private static final int COMMAND = 0;
   private static final int QUERY = 1;
-  private static final int ANSWER = 0;
-  private static final int FAILURE = 1;
 
   private final ReplicatedMachine machine;
 
@@ -35,18 +34,6 @@ final class HostedMachine implements ClientTable.Machine {
     return marked(QUERY, query);
   }
 
-  /**
-   * Returns the machine's own answer.
-   *
-   * @throws IllegalArgumentException if the machine has failed
-   */
-  static Bytes unwrap(Bytes answer) {
-    if (answer.at(0) == FAILURE) {
-      throw new IllegalArgumentException(withoutMark(answer).asUtf8());
-    }
-    return withoutMark(answer);
-  }
-
   @Override
   public synchronized Bytes execute(PeerId client, Bytes request) {
     try {
@@ -55,16 +42,14 @@ final class HostedMachine implements ClientTable.Machine {
               ? machine.query(withoutMark(request))
               : machine.apply(withoutMark(request));
       return answer.length() < Limits.MAX_COMMAND_BYTES
-          ? marked(ANSWER, answer)
-          : marked(
-              FAILURE,
-              Bytes.utf8(
-                  "the machine has run, but its answer has "
-                      + answer.length()
-                      + " bytes; keep answers below 128 KiB"));
+          ? MachineAnswer.success(answer)
+          : MachineAnswer.failure(
+              "the machine has run, but its answer has "
+                  + answer.length()
+                  + " bytes; keep answers below 128 KiB");
     } catch (RuntimeException | StackOverflowError | AssertionError e) {
       // All replicas must answer alike, so omit the message, which may differ between JVMs.
-      return marked(FAILURE, Bytes.utf8("the machine has thrown " + e.getClass().getName()));
+      return MachineAnswer.failure("the machine has thrown " + e.getClass().getName());
     }
   }
 

@@ -71,7 +71,10 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private final Optional<Pbft> replica;
   private final PbftClient<OpenCalls.Call<Bytes>> client;
 
-  /** The calls that wait until the client has a free lane, that is, room for another open request. {@link PbftGroup} limits their number. */
+  /**
+   * The calls that wait until the client has a free lane, that is, room for another open request.
+   * {@link PbftGroup} limits their number.
+   */
   private final Deque<Propose> queued = new ArrayDeque<>();
 
   /** The messages that leave together, once the mailbox has been read up to the next FLUSH. */

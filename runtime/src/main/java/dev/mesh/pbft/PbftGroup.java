@@ -81,8 +81,9 @@ public final class PbftGroup {
   }
 
   /**
-   * Sends a command to the group, which executes it at most once. The stage completes with the answer on which f + 1 replicas agree, or
-   * fails with {@link ReplicatedLogException} within {@code mesh.replication.call-timeout}.
+   * Sends a command to the group, which executes it at most once. The stage completes with the
+   * answer on which f + 1 replicas agree, or fails with {@link ReplicatedLogException} within
+   * {@code mesh.replication.call-timeout}.
    */
   public CompletionStage<Bytes> propose(Bytes command) {
     int bytes = BYTES_PER_CALL + command.length();

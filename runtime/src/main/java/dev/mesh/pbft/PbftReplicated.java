@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.PbftStatus;
 import dev.mesh.statemachine.Replicated;
+import dev.mesh.statemachine.inmemory.MachineAnswer;
 import io.netty.channel.EventLoopGroup;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,23 +20,23 @@ record PbftReplicated(PbftGroup pbft, HostedMachine machine, EventLoopGroup loop
 
   @Override
   public CompletionStage<Bytes> propose(Bytes command) {
-    return pbft.propose(HostedMachine.command(command)).thenApply(HostedMachine::unwrap);
+    return pbft.propose(HostedMachine.command(command)).thenApply(MachineAnswer::read);
   }
 
   @Override
   public CompletionStage<Bytes> read(Bytes query) {
-    return pbft.propose(HostedMachine.query(query)).thenApply(HostedMachine::unwrap);
+    return pbft.propose(HostedMachine.query(query)).thenApply(MachineAnswer::read);
   }
 
   /**
-   * Reads from this peer's replica. If this peer has no replica, asks the whole group, because a single other replica might
-   * lie.
+   * Reads from this peer's replica. If this peer has no replica, asks the whole group, because a
+   * single other replica might lie.
    */
   @Override
   public CompletionStage<Bytes> readStale(Bytes query) {
     return pbft.status().isPresent()
         ? CompletableFuture.completedStage(machine.execute(pbft.self(), HostedMachine.query(query)))
-            .thenApply(HostedMachine::unwrap)
+            .thenApply(MachineAnswer::read)
         : read(query);
   }
 

@@ -33,7 +33,10 @@ public final class PbftService {
   private static final String REPLICAS = "pbft-replicas";
   private static final String PARTICIPANTS = "pbft-participants";
 
-  /** The first request number is the start time in milliseconds, shifted left by this many bits. So a restart reuses no number, as long as the peer makes fewer than 2^20 requests per millisecond. */
+  /**
+   * The first request number is the start time in milliseconds, shifted left by this many bits. So
+   * a restart reuses no number, as long as the peer makes fewer than 2^20 requests per millisecond.
+   */
   private static final int NUMBER_BITS = 20;
 
   final ActorSystem<?> system;
@@ -109,8 +112,8 @@ public final class PbftService {
   }
 
   /**
-   * Joins a group: as a replica if the trust list names this participant as a replica, and as a client in any
-   * case.
+   * Joins a group: as a replica if the trust list names this participant as a replica, and as a
+   * client in any case.
    *
    * @throws IllegalArgumentException if the name is invalid or taken
    */

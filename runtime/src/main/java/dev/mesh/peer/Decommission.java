@@ -120,7 +120,8 @@ final class Decommission extends AbstractBehavior<Decommission.Command> {
   }
 
   /**
-   * Returns what blocks the hand-over; empty while this peer leads a group, because it can still make progress by giving up the leadership.
+   * Returns what blocks the hand-over; empty while this peer leads a group, because it can still
+   * make progress by giving up the leadership.
    */
   private Optional<String> obstacle(Directory directory) {
     return environment.leadsGroups().getAsBoolean()

@@ -3,7 +3,10 @@ package dev.mesh.peer;
 import dev.mesh.events.MeshEvents;
 import org.apache.pekko.actor.setup.Setup;
 
-/** Gives an actor system the event log of its process. The log survives when the actor system is replaced. */
+/**
+ * Gives an actor system the event log of its process. The log survives when the actor system is
+ * replaced.
+ */
 public final class EventsSetup extends Setup {
   private final MeshEvents events;
 

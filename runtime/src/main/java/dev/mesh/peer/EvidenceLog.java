@@ -104,7 +104,7 @@ public final class EvidenceLog {
 
   private synchronized void adopt(Sighting proven) {
     if (!kept.containsKey(key(proven))) {
-      add(new Sighting(proven.offence(), proven.witness(), Instant.now(), true));
+      add(new Sighting(proven.offence(), proven.reporter(), Instant.now(), true));
     }
   }
 
@@ -146,7 +146,7 @@ public final class EvidenceLog {
 
   private void keep(Sighting sighting) {
     kept.put(key(sighting), sighting);
-    if (sighting.witness().equals(state.self())) {
+    if (sighting.reporter().equals(state.self())) {
       publishSoon(key(sighting));
     }
   }
@@ -158,7 +158,8 @@ public final class EvidenceLog {
   }
 
   /**
-   * Publishes an offence by gossip. Tries again after a refusal, because gossip starts only when this peer is a member of its mesh.
+   * Publishes an offence by gossip. Tries again after a refusal, because gossip starts only when
+   * this peer is a member of its mesh.
    */
   private synchronized void publish(String key) {
     unpublished.remove(key);
@@ -203,7 +204,7 @@ public final class EvidenceLog {
     BinaryWriter out =
         new BinaryWriter(1024).constant(offence.kind()).text(offence.accused().value());
     out.text(offence.detail()).bytes(offence.proof());
-    return out.text(sighting.witness().value())
+    return out.text(sighting.reporter().value())
         .i64(sighting.time().toEpochMilli())
         .done()
         .toArray();

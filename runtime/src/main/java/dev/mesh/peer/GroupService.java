@@ -262,7 +262,8 @@ final class GroupService {
   }
 
   /**
-   * Hands this peer's leaderships over to other peers. Completes {@code done} when this peer leads no group, or at once if it reaches no other peer.
+   * Hands this peer's leaderships over to other peers. Completes {@code done} when this peer leads
+   * no group, or at once if it reaches no other peer.
    */
   void retire(CompletableFuture<Void> done) {
     tellManager(new ReplicaManager.Retire());

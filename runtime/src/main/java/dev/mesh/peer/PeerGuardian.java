@@ -70,7 +70,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   record Leave(CompletableFuture<Optional<String>> outcome) implements Command {}
 
   /**
-   * Prepares a stop: other peers take over the tasks and leaderships of this peer. This peer stays registered.
+   * Prepares a stop: other peers take over the tasks and leaderships of this peer. This peer stays
+   * registered.
    *
    * @param done completes when this peer leads no group
    */
@@ -213,7 +214,10 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     return serveIfReady();
   }
 
-  /** Returns the first contacts of an embedded peer: its seeds, and the members of the application's cluster. */
+  /**
+   * Returns the first contacts of an embedded peer: its seeds, and the members of the application's
+   * cluster.
+   */
   private List<String> seedsAndMembers() {
     List<String> contacts = new ArrayList<>(settings.seeds());
     ClusterEvent.CurrentClusterState cluster = Cluster.get(getContext().getSystem()).state();
@@ -350,7 +354,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   }
 
   /**
-   * Lists one task to see whether the ledger answers. This peer reports normal mode only after the ledger has answered.
+   * Lists one task to see whether the ledger answers. This peer reports normal mode only after the
+   * ledger has answered.
    */
   private void askLedger(Tasks ledger) {
     getContext()

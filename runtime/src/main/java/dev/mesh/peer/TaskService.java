@@ -59,8 +59,8 @@ final class TaskService {
   private static final long MAX_HELD_BYTES = 64L << 20;
 
   /**
-   * How often this peer adapts its standing bid (its permanent offer to run tasks) to the free processor time and heap, and drops old
-   * tasks.
+   * How often this peer adapts its standing bid (its permanent offer to run tasks) to the free
+   * processor time and heap, and drops old tasks.
    */
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
 
@@ -192,7 +192,10 @@ final class TaskService {
     node.forgetOldTasks();
   }
 
-  /** Updates the hash ring, which depends on the registered peers, and the standing bid, which depends on whether this peer is drained. */
+  /**
+   * Updates the hash ring, which depends on the registered peers, and the standing bid, which
+   * depends on whether this peer is drained.
+   */
   void onDirectoryChanged() {
     updateOffer();
     node.updateRing();

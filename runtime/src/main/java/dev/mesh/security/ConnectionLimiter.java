@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits the connections that each remote address may open to a peer-to-peer port. A peer needs only a few connections, while a flood of handshakes from an attacker would slow the mesh down. Used only by the thread that accepts the
- * connections.
+ * Limits the connections that each remote address may open to a peer-to-peer port. A peer needs
+ * only a few connections, while a flood of handshakes from an attacker would slow the mesh down.
+ * Used only by the thread that accepts the connections.
  */
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   /**
@@ -30,7 +31,10 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
   static final int MAX_OPEN = 256;
 
-  /** The maximum number of addresses tracked; beyond this, the least recently seen address is dropped. */
+  /**
+   * The maximum number of addresses tracked; beyond this, the least recently seen address is
+   * dropped.
+   */
   private static final int MAX_ADDRESSES = 10_000;
 
   /** The connections of one address, as a token bucket. */
@@ -65,8 +69,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   private ConnectionLimiter() {}
 
   /**
-   * Prepares a server that accepts connections on a dedicated thread, and passes the admitted connections to
-   * {@code workers}. The thread ends when the server closes.
+   * Prepares a server that accepts connections on a dedicated thread, and passes the admitted
+   * connections to {@code workers}. The thread ends when the server closes.
    */
   public static ServerBootstrap newServer(EventLoopGroup workers) {
     EventLoopGroup acceptor =

@@ -65,14 +65,17 @@ public final class PeerKeys {
   }
 
   /**
-   * Creates the TLS engine for the server side of a connection. The caller decides whether clients need a
-   * certificate.
+   * Creates the TLS engine for the server side of a connection. The caller decides whether clients
+   * need a certificate.
    */
   public SSLEngine newServerEngine() {
     return newEngine(false);
   }
 
-  /** Creates the TLS engine for the client side. The engine accepts every certificate signed by the CA, and does not verify the host name. */
+  /**
+   * Creates the TLS engine for the client side. The engine accepts every certificate signed by the
+   * CA, and does not verify the host name.
+   */
   SSLEngine newClientEngine() {
     return newEngine(true);
   }

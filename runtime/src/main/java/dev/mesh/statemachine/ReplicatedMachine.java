@@ -9,7 +9,8 @@ import java.io.OutputStream;
  * An application's state machine, which is held in memory and replicated by a group of peers.
  *
  * <p><b>Deterministic.</b> Every replica applies the same commands in the same order, and some of
- * them again after a restart. So the machine must not read a clock, use random numbers, or read or change anything but its own state. If a command needs such a value, the caller puts the value
+ * them again after a restart. So the machine must not read a clock, use random numbers, or read or
+ * change anything but its own state. If a command needs such a value, the caller puts the value
  * into the command.
  *
  * <p><b>Threads.</b> One thread at a time calls the machine. The same thread serves all groups of
@@ -38,8 +39,9 @@ public interface ReplicatedMachine {
   Bytes query(Bytes query);
 
   /**
-   * Writes the whole state. The bytes are first kept in memory, so memory use briefly rises to twice the size of the state. No command is applied meanwhile: with election time-outs below a second, keep the
-   * state below about 100 MB.
+   * Writes the whole state. The bytes are first kept in memory, so memory use briefly rises to
+   * twice the size of the state. No command is applied meanwhile: with election time-outs below a
+   * second, keep the state below about 100 MB.
    */
   void writeSnapshot(OutputStream out) throws IOException;
 

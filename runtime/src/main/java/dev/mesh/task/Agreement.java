@@ -8,7 +8,10 @@ package dev.mesh.task;
  * @param matching the number of equal results that are needed; more than half
  */
 public record Agreement(int of, int matching) {
-  /** The longest suffix of a run's id. That id is the task's id, followed by a random part and a number. */
+  /**
+   * The longest suffix of a run's id. That id is the task's id, followed by a random part and a
+   * number.
+   */
   static final String LONGEST_RUN_SUFFIX = ":ffffffff-18";
 
   private static final int MAX_PEERS = 9;

@@ -8,13 +8,13 @@ import java.util.concurrent.Callable;
 /**
  * Divides the work of a handler into steps whose results survive a failure of the handler. The mesh
  * stores the result of each finished step before the next one begins. After a failure or a wait,
- * the handler runs again from the beginning, perhaps at another peer, and finished steps return their
- * stored results without running.
+ * the handler runs again from the beginning, perhaps at another peer, and finished steps return
+ * their stored results without running.
  *
  * <p>Code between the steps runs each time, so everything with an effect belongs in a step. A step
- * runs again if its peer is lost before the mesh has stored its result, or if the step has failed. So do
- * not catch the failure of a step; if the handler must react to an error, return that error as the
- * step's result.
+ * runs again if its peer is lost before the mesh has stored its result, or if the step has failed.
+ * So do not catch the failure of a step; if the handler must react to an error, return that error
+ * as the step's result.
  *
  * <p>Steps run one after the other. Each needs a unique name of 1 to 100 characters of {@code
  * [A-Za-z0-9._-]}. A task can have 1,000 steps with 128 KiB of results, and 1,000 signals.
@@ -70,10 +70,13 @@ public interface DurableSteps {
   byte[] run(Task task) throws InterruptedException;
 
   /**
-   * Lets a handler distinguish old tasks from new ones after its steps were changed. Returns false for an old task, and true for a new one. A task is old if an earlier run finished a step beyond this point without making this call. The answer is the same in all later runs of the task.
+   * Lets a handler distinguish old tasks from new ones after its steps were changed. Returns false
+   * for an old task, and true for a new one. A task is old if an earlier run finished a step beyond
+   * this point without making this call. The answer is the same in all later runs of the task.
    *
    * <p>Without this call, a run fails if it begins a new step after skipping a step that an earlier
-   * run has finished. Keep the call in the handler until all tasks that have executed the call have ended.
+   * run has finished. Keep the call in the handler until all tasks that have executed the call have
+   * ended.
    */
   boolean version(String name);
 }

@@ -43,8 +43,8 @@ public record Task(
   public static final int MAX_PRIORITY = 100;
 
   /**
-   * The latest time that a {@link Timing} allows. Its milliseconds fit into a long, unlike those of {@link
-   * Instant#MAX}.
+   * The latest time that a {@link Timing} allows. Its milliseconds fit into a long, unlike those of
+   * {@link Instant#MAX}.
    */
   private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
@@ -128,66 +128,6 @@ public record Task(
         throw new InvalidTaskException(
             "%s %s is not in the years 1970 to 9999; leave it out if there is no such limit"
                 .formatted(name, time.get()));
-      }
-    }
-  }
-
-  /**
-   * How a task relates to other tasks, and the URL to call after its end.
-   *
-   * @param after the ids of the tasks that must end first; at most {@value #MAX_AFTER}
-   * @param anyEnd whether those tasks may end in any way; otherwise they must complete
-   * @param limit the limit that the task shares with others; empty if there is none
-   * @param group the name of the task's group; empty if it has none
-   * @param notifyUrl the URL that the mesh calls when the task has ended; empty if there is none
-   * @param traceparent the submitter's span, see {@link Task#traceparent}
-   */
-  public record Relations(
-      List<String> after,
-      boolean anyEnd,
-      Optional<Limit> limit,
-      Optional<String> group,
-      Optional<URI> notifyUrl,
-      Optional<String> traceparent) {
-    private static final Relations NONE =
-        new Relations(
-            List.of(),
-            false,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty());
-
-    /**
-     * Checks every part.
-     *
-     * @throws InvalidTaskException if a name or the URL is wrong, or if there are too many tasks in
-     *     {@code after}
-     */
-    public Relations {
-      after = List.copyOf(after);
-      after.forEach(Task::checkId);
-      if (after.size() > MAX_AFTER) {
-        throw new InvalidTaskException(
-            "a task cannot wait for %d others, only for up to %d; put a task in between"
-                .formatted(after.size(), MAX_AFTER));
-      }
-      group.ifPresent(Task::checkGroup);
-      notifyUrl.ifPresent(Relations::checkUrl);
-      if (traceparent.isPresent() && !isTraceparent(traceparent.get())) {
-        throw new InvalidTaskException(
-            "the traceparent '%s' is not in the form of W3C Trace Context; write 00-TRACE-SPAN-FLAGS with 32, 16 and 2 hexadecimal digits"
-                .formatted(brief(traceparent.get())));
-      }
-    }
-
-    private static void checkUrl(URI url) {
-      if (!url.isAbsolute()
-          || !List.of("http", "https").contains(url.getScheme())
-          || url.getHost() == null) {
-        throw new InvalidTaskException(
-            "'%s' is no URL to call; write it like https://example.org/ended"
-                .formatted(brief(url.toString())));
       }
     }
   }
@@ -286,7 +226,8 @@ public record Task(
   }
 
   /**
-   * Lets {@code of} different peers run the task, and accepts a result once {@code matching} of these peers have returned it.
+   * Lets {@code of} different peers run the task, and accepts a result once {@code matching} of
+   * these peers have returned it.
    */
   public Task agree(int of, int matching) {
     return peer(
@@ -333,14 +274,7 @@ public record Task(
   }
 
   private Task after(List<String> ids, boolean anyEnd) {
-    return relations(
-        new Relations(
-            ids,
-            anyEnd,
-            relations.limit(),
-            relations.group(),
-            relations.notifyUrl(),
-            relations.traceparent()));
+    return relations(relations.withAfter(ids, anyEnd));
   }
 
   /** Lets at most {@code max} tasks with this key run at the same time. */
@@ -354,14 +288,7 @@ public record Task(
   }
 
   private Task limit(Limit value) {
-    return relations(
-        new Relations(
-            relations.after(),
-            relations.anyEnd(),
-            Optional.of(value),
-            relations.group(),
-            relations.notifyUrl(),
-            relations.traceparent()));
+    return relations(relations.withLimit(value));
   }
 
   /**
@@ -370,14 +297,7 @@ public record Task(
    * @param name a name of your choice: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */
   public Task group(String name) {
-    return relations(
-        new Relations(
-            relations.after(),
-            relations.anyEnd(),
-            relations.limit(),
-            Optional.of(name),
-            relations.notifyUrl(),
-            relations.traceparent()));
+    return relations(relations.withGroup(name));
   }
 
   /**
@@ -386,14 +306,7 @@ public record Task(
    * peers may call.
    */
   public Task notifyUrl(URI url) {
-    return relations(
-        new Relations(
-            relations.after(),
-            relations.anyEnd(),
-            relations.limit(),
-            relations.group(),
-            Optional.of(url),
-            relations.traceparent()));
+    return relations(relations.withNotifyUrl(url));
   }
 
   /**
@@ -401,14 +314,7 @@ public record Task(
    * is OpenTelemetry's current span at the submission.
    */
   public Task traceparent(String value) {
-    return relations(
-        new Relations(
-            relations.after(),
-            relations.anyEnd(),
-            relations.limit(),
-            relations.group(),
-            relations.notifyUrl(),
-            Optional.of(value)));
+    return relations(relations.withTraceparent(value));
   }
 
   public static boolean isTraceparent(String text) {
@@ -496,7 +402,7 @@ public record Task(
     }
   }
 
-  private static String brief(String text) {
+  static String brief(String text) {
     return text.length() <= 60 ? text : text.substring(0, 60) + "...";
   }
 }

@@ -24,8 +24,8 @@ public interface TaskClaims {
   CompletionStage<List<Claimed>> claim(Claim claim);
 
   /**
-   * Returns the tasks that can be claimed now, highest priority first, and the tasks that a session holds.
-   * Each list has at most {@value #MAX_READY} tasks.
+   * Returns the tasks that can be claimed now, highest priority first, and the tasks that a session
+   * holds. Each list has at most {@value #MAX_READY} tasks.
    *
    * @param kinds the kinds of the claimable tasks; empty for all
    */
@@ -57,8 +57,8 @@ public interface TaskClaims {
    * @param worker the name of the program: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    * @param kinds the kinds that it can run
    * @param capabilities the capabilities that it has
-   * @param task the id of one specific task to claim, whatever its kind; such a claim does not wait. A
-   *     session that holds the task gets it again, with the same token
+   * @param task the id of one specific task to claim, whatever its kind; such a claim does not
+   *     wait. A session that holds the task gets it again, with the same token
    * @param max the maximum number of tasks to get, 1 to {@value #MAX_TASKS}
    * @param maxWait how long to wait for a task
    * @param lease the time-out of the session that the mesh opens for this claim: 1 second to 1 hour

@@ -12,11 +12,15 @@ public interface TaskContext extends DurableSteps {
   /** Returns a copy of the payload. */
   byte[] payload();
 
-  /** Returns the number of this run, from 1. A wait in {@link DurableSteps} ends the run, and the task continues with a new run. */
+  /**
+   * Returns the number of this run, from 1. A wait in {@link DurableSteps} ends the run, and the
+   * task continues with a new run.
+   */
   int attempt();
 
   /**
-   * Returns the fencing token of this attempt. A later attempt has a greater token. So an external system can refuse writes from outdated attempts by remembering the greatest token it has seen.
+   * Returns the fencing token of this attempt. A later attempt has a greater token. So an external
+   * system can refuse writes from outdated attempts by remembering the greatest token it has seen.
    */
   long token();
 

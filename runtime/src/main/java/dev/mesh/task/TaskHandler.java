@@ -7,7 +7,8 @@ import java.util.concurrent.CompletionStage;
  * once. It may block.
  *
  * <p>A handler may run more than once for a task, for example when its peer is lost. The mesh
- * accepts one result at most, but effects on an external system may happen twice, unless that system checks {@link TaskContext#token()}.
+ * accepts one result at most, but effects on an external system may happen twice, unless that
+ * system checks {@link TaskContext#token()}.
  */
 @FunctionalInterface
 public interface TaskHandler {

@@ -55,7 +55,8 @@ public interface Tasks {
 
   /**
    * Submits a task. The stage completes when the task is on disk at a majority; from then on it is
-   * never lost. If the mesh has the same task already, the stage completes with the existing task. If the mesh has a different task under this id, the stage fails with {@code CONFLICT}.
+   * never lost. If the mesh has the same task already, the stage completes with the existing task.
+   * If the mesh has a different task under this id, the stage fails with {@code CONFLICT}.
    */
   CompletionStage<Submitted> enqueue(Task task);
 

@@ -35,6 +35,11 @@ public class TasksException extends RuntimeException {
     public int httpStatus() {
       return httpStatus;
     }
+
+    /** Returns whether the same call may succeed later. */
+    public boolean isTemporary() {
+      return this == TOO_MUCH || this == READ_ONLY || this == UNAVAILABLE;
+    }
   }
 
   private final Code code;

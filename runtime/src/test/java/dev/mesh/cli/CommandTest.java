@@ -44,7 +44,8 @@ public abstract class CommandTest {
   }
 
   /**
-   * Pretends to run the command of a task. The output is each word of the command in brackets, followed by the name of the attached file.
+   * Pretends to run the command of a task. The output is each word of the command in brackets,
+   * followed by the name of the attached file.
    */
   private static Bytes command(Task task) {
     try {

@@ -1,6 +1,8 @@
 package dev.mesh.cli;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,12 +11,14 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.TasksException;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -258,5 +262,37 @@ class MainTest extends CommandTest {
       ids.add(json(line).path("id").asText());
     }
     return ids;
+  }
+
+  @Test
+  void explainsATaskInOneLine() {
+    mesh("submit", "--kind", "fail", "--id", "f", "--wait", "1s");
+    printed();
+    assertEquals(0, mesh("task", "f", "--why"));
+    assertLinesMatch(List.of("failed.*: it was meant to fail"), printed().lines().toList());
+    assertEquals(2, mesh("task", "f", "--why", "--wait", "1s"));
+  }
+
+  @Test
+  void watchesTheStatusUntilNobodyReadsIt() {
+    PrintWriter pipe = new PrintWriter(out, true);
+    CompletableFuture<Integer> watch =
+        CompletableFuture.supplyAsync(
+            () ->
+                Main.execute(
+                    pipe, new PrintWriter(err), "status", "--watch", "--mesh", peer.url()));
+    await().until(() -> out.toString().contains("healthy"));
+    peer.become(PeerMode.READ_ONLY);
+    await().until(() -> out.toString().contains("other does not answer"));
+    pipe.close();
+    assertEquals(0, watch.join());
+  }
+
+  @Test
+  void helpAndCompletionKnowAllCommands() {
+    assertEquals(0, execute("help", "backup"));
+    assertTrue(printed().contains("mesh backup"));
+    assertEquals(0, execute("completion"));
+    assertTrue(printed().contains("--watch"));
   }
 }

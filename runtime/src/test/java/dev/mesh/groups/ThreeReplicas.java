@@ -128,8 +128,8 @@ abstract class ThreeReplicas {
   }
 
   /**
-   * Returns settings with such a small in-memory log that the log is compacted every few commands. The
-   * election timeouts are so long that a busy machine does not change leaders.
+   * Returns settings with such a small in-memory log that the log is compacted every few commands.
+   * The election timeouts are so long that a busy machine does not change leaders.
    */
   static GroupSettings settings() {
     int mib = 1 << 20;

@@ -105,7 +105,7 @@ class EventRoutesTest extends RouteTest {
             new MeshEvent.PeerSuspected(A, B, Optional.empty()),
             new MeshEvent.PeerFailed(A, B, Set.of()),
             new MeshEvent.SuspicionRefuted(A),
-            new MeshEvent.Condemned(A),
+            new MeshEvent.FailureRefuted(A),
             new MeshEvent.PeerRegistered(A),
             new MeshEvent.PeerLeft(A),
             new MeshEvent.PeersRemoved(Set.of(A)),

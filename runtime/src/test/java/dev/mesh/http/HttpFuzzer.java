@@ -15,7 +15,10 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
 
-/** Fuzzes the bodies and paths that clients send. Each refusal must be a client error (4xx), never a server error. */
+/**
+ * Fuzzes the bodies and paths that clients send. Each refusal must be a client error (4xx), never a
+ * server error.
+ */
 public final class HttpFuzzer {
   private static final List<String> TASK_FIELDS = TaskJson.FIELDS.stream().sorted().toList();
   private static final List<String> OTHER_FIELDS =

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Agents use the tools of a real peer. Each test has a swarm of its own. */
 @ResourceLock("System.in")
 class McpTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static TestNode node;
   private static MeshClient client;
 
@@ -67,7 +67,7 @@ class McpTest {
 
   private static void awaitClaim(TestAgent agent, String id) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> agent.call("task_claim", "id: " + id).path("claimed").asBoolean());
   }
 
@@ -75,8 +75,8 @@ class McpTest {
   void theSdksClientForOlderRevisionsGetsAResult() {
     try (McpSyncClient sdk =
         McpClient.sync(HttpClientStreamableHttpTransport.builder(node.node().url()).build())
-            .requestTimeout(PATIENCE)
-            .initializationTimeout(PATIENCE)
+            .requestTimeout(TIMEOUT)
+            .initializationTimeout(TIMEOUT)
             .build()) {
       sdk.initialize();
       assertEquals(8, sdk.listTools().tools().size());
@@ -140,7 +140,7 @@ class McpTest {
     ann.call("task_submit", "id: dropped");
     JsonNode claim =
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(
                 () ->
                     silent.result("task_claim", json("id: dropped")).at("/structuredContent/task"),
@@ -173,7 +173,7 @@ class McpTest {
     String peer = node.mesh().self().value();
     ann.call("daa_fault_tolerance", "strategy: failover_recovery, agentId: " + peer);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertHas("is drained", ann.call("swarm_status", "")));
     node.run(0, "drain --undo " + peer);
   }

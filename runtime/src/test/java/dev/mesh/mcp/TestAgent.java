@@ -11,8 +11,8 @@ import dev.mesh.http.body.Json;
 import dev.mesh.node.TestNode;
 
 /**
- * An agent that calls tools with revision 2026-07-28 of the MCP protocol. Arguments are in the form of {@link
- * TestNode#json}.
+ * An agent that calls tools with revision 2026-07-28 of the MCP protocol. Arguments are in the form
+ * of {@link TestNode#json}.
  */
 public record TestAgent(MeshClient client, String query, boolean hasTasksExtension) {
   public TestAgent(MeshClient client, String query) {

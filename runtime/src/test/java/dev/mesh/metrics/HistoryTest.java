@@ -57,7 +57,8 @@ class HistoryTest {
 
   @ParameterizedTest
   @CsvSource({"0, 1, false", "9, 3, false", "10, 4, false", "12, 4, true"})
-  void reportsHowManyPeersWouldKeepAQuarterOfTheSlotsFreeAtPeakLoad(int running, int peers, boolean saturated) {
+  void reportsHowManyPeersWouldKeepAQuarterOfTheSlotsFreeAtPeakLoad(
+      int running, int peers, boolean saturated) {
     addLoad(START, running);
     addLoad(START.plusSeconds(90), 0);
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Two peers with security on, their clients, and strangers. */
 class SecureMeshTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int REMOTING_PORT = Ports.free();
   private static final int LINK_PORT = Ports.free();
 
@@ -121,7 +121,7 @@ class SecureMeshTest {
 
     first.run(0, "token revoke brief", asPeer);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertRefused("wrong or revoked", () -> client.get("/v1/health")));
   }
 
@@ -144,7 +144,7 @@ class SecureMeshTest {
 
     first.run(0, "token revoke watcher", asPeer);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertRefused("revoked", () -> withToken(token).get("/v1/health")));
     first.mesh().memory("watched").put("secret", new byte[1]);
     events.forEachRemaining(line -> assertFalse(line.contains("secret"), line));
@@ -270,7 +270,7 @@ class SecureMeshTest {
   /** Returns -1 if the other end closes the connection. */
   private static int firstByte(KeyFile keys, int port) throws IOException {
     try (Socket socket = keys.newContext().getSocketFactory().createSocket("127.0.0.1", port)) {
-      socket.setSoTimeout((int) PATIENCE.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       try {
         return socket.getInputStream().read();
       } catch (SSLException | SocketException e) {
@@ -285,7 +285,7 @@ class SecureMeshTest {
     Path file = folder.resolve("second.pem");
     KeyFile old = KeyFile.read(file);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> assertHas("valid only until " + old.expires(), admin.get("/v1/status")));
 
@@ -297,7 +297,7 @@ class SecureMeshTest {
     assertEquals(renewed.certificate(), presentedTo(old));
     String status =
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(
                 () -> admin.get("/v1/status").toString(),
                 it -> it.contains("still uses its old keys"));

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs clients of the shared memory while one fault after another affects its leaders. During a
- * fault, the healthy peers must accept writes. After the fault is repaired, all peers must accept writes, and
- * then the next fault follows. At the end, all keys are read through every peer, and the history of
- * all calls and answers must be linearizable. Used by one thread.
+ * fault, the healthy peers must accept writes. After the fault is repaired, all peers must accept
+ * writes, and then the next fault follows. At the end, all keys are read through every peer, and
+ * the history of all calls and answers must be linearizable. Used by one thread.
  */
 final class ChaosRun {
   private static final Logger LOG = LoggerFactory.getLogger(ChaosRun.class);

@@ -9,8 +9,8 @@ import java.util.Random;
 
 /**
  * Generates linearizable histories from a seed. Each client has one call at a time. A call takes
- * effect at a random time between its start and its answer. Some calls have an unknown outcome: they
- * may take effect much later, or never. Used by one thread.
+ * effect at a random time between its start and its answer. Some calls have an unknown outcome:
+ * they may take effect much later, or never. Used by one thread.
  */
 final class GeneratedHistory {
   private static final int MAX_DURATION = 1_000;

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
  * call and its answer. Each key is checked separately, which is sufficient (Horn and Kroening,
  * "Faster linearizability checking via P-compositionality", 2015). Immutable, thread-safe.
  *
- * <p>A limit on the number of configurations (states of the search) for each key bounds time and memory. A configuration takes a few
- * hundred bytes.
+ * <p>A limit on the number of configurations (states of the search) for each key bounds time and
+ * memory. A configuration takes a few hundred bytes.
  */
 public final class LinearizabilityChecker<S> {
   private static final int DEFAULT_LIMIT = 2_000_000;
@@ -37,7 +37,8 @@ public final class LinearizabilityChecker<S> {
   }
 
   /**
-   * Checks a history. If the operations on any key are not linearizable, neither is the history. Otherwise, if the search has reached its limit for any key, the checker gives up.
+   * Checks a history. If the operations on any key are not linearizable, neither is the history.
+   * Otherwise, if the search has reached its limit for any key, the checker gives up.
    *
    * @param history the operations in any order
    */

@@ -17,7 +17,10 @@ import java.util.stream.IntStream;
  * configurations from Lowe, "Testing for Linearizability" (2017). An operation that was answered
  * before another was called must come first.
  *
- * <p>An operation with an unknown outcome may take effect at any time after its call, or never. The search places such an operation only directly before another operation that would otherwise be impossible; {@link Model} explains why this is enough. Even many unknown outcomes therefore cost little. Use each object once, from one thread.
+ * <p>An operation with an unknown outcome may take effect at any time after its call, or never. The
+ * search places such an operation only directly before another operation that would otherwise be
+ * impossible; {@link Model} explains why this is enough. Even many unknown outcomes therefore cost
+ * little. Use each object once, from one thread.
  */
 final class Linearization<S> {
   /** The results of a search. */
@@ -49,8 +52,8 @@ final class Linearization<S> {
   private final BitSet done = new BitSet();
 
   /**
-   * For each tried configuration, the sets of unknown-outcome operations that were used to reach it. No set
-   * contains another.
+   * For each tried configuration, the sets of unknown-outcome operations that were used to reach
+   * it. No set contains another.
    */
   private final Map<Configuration<S>, List<BitSet>> tried = new HashMap<>();
 
@@ -61,7 +64,8 @@ final class Linearization<S> {
   private final Deque<Step<S>> steps = new ArrayDeque<>();
 
   /**
-   * A part of the search state. Whether the remaining operations can be ordered depends only on this part and on which unknown-outcome operations are still unused.
+   * A part of the search state. Whether the remaining operations can be ordered depends only on
+   * this part and on which unknown-outcome operations are still unused.
    *
    * @param first the first operation with a known outcome that is not in the order
    * @param later the later operations with known outcomes that are in the order
@@ -153,7 +157,9 @@ final class Linearization<S> {
     }
   }
 
-  /** Returns whether a step permanently removes a value that a remaining operation must still read. */
+  /**
+   * Returns whether a step permanently removes a value that a remaining operation must still read.
+   */
   private boolean skipsReaders(S state, S next) {
     Optional<String> left = model.visible(state);
     return left.isPresent()
@@ -198,9 +204,10 @@ final class Linearization<S> {
   }
 
   /**
-   * Returns the operations that may come next: all operations that were called before the first unexplained answer. Operations with known outcomes come first, in the order of their answers, which
-   * is the most likely order. Of several equal calls with unknown outcomes, only the earliest is
-   * returned, because they are interchangeable.
+   * Returns the operations that may come next: all operations that were called before the first
+   * unexplained answer. Operations with known outcomes come first, in the order of their answers,
+   * which is the most likely order. Of several equal calls with unknown outcomes, only the earliest
+   * is returned, because they are interchangeable.
    */
   private int[] candidates() {
     List<Integer> open = new ArrayList<>();

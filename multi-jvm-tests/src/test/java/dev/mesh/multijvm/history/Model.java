@@ -6,10 +6,12 @@ import java.util.Optional;
 /**
  * The sequential specification of one key: how a single copy answers one operation at a time.
  *
- * <p>The checker lets an operation with an unknown outcome take effect only directly before another operation that would otherwise be impossible. This requires a property of the model. Let {@code u}
- * have an unknown outcome, and let {@code k} be possible both with and without {@code u} before it.
- * Then every continuation after {@code u, k} must also be possible after {@code k} alone or after
- * {@code k, u}. This holds if each operation returns the state, replaces it, or does not change it.
+ * <p>The checker lets an operation with an unknown outcome take effect only directly before another
+ * operation that would otherwise be impossible. This requires a property of the model. Let {@code
+ * u} have an unknown outcome, and let {@code k} be possible both with and without {@code u} before
+ * it. Then every continuation after {@code u, k} must also be possible after {@code k} alone or
+ * after {@code k, u}. This holds if each operation returns the state, replaces it, or does not
+ * change it.
  *
  * @param <S> the type of a state, immutable and with {@code equals} and {@code hashCode}
  */

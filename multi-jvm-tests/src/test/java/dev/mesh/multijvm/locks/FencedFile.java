@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * A file that several processes write to. It refuses a fencing token that is smaller than the greatest one
- * so far. Each attempt becomes a line: the greatest token, the writer's token, {@code accepted} or
- * {@code refused}, and {@code held} or {@code lost}, depending on whether the writer believes that it still holds the lock.
+ * A file that several processes write to. It refuses a fencing token that is smaller than the
+ * greatest one so far. Each attempt becomes a line: the greatest token, the writer's token, {@code
+ * accepted} or {@code refused}, and {@code held} or {@code lost}, depending on whether the writer
+ * believes that it still holds the lock.
  */
 record FencedFile(Path path) {
   void write(long token, BooleanSupplier isHeld) throws IOException {

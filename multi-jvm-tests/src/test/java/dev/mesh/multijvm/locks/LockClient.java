@@ -18,8 +18,9 @@ import java.util.Optional;
 
 /**
  * A program that takes one lock again and again over HTTP, and writes to a {@link FencedFile}:
- * {@code LockClient URLS FILE FIRST_PEER}. If a file named {@code stall} appears in the folder of {@code FILE}, the next client that gets the lock deletes that file, stops renewing its session until another client has written, and then writes with the lock that
- * it has lost.
+ * {@code LockClient URLS FILE FIRST_PEER}. If a file named {@code stall} appears in the folder of
+ * {@code FILE}, the next client that gets the lock deletes that file, stops renewing its session
+ * until another client has written, and then writes with the lock that it has lost.
  */
 final class LockClient {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -92,7 +93,10 @@ final class LockClient {
     }
   }
 
-  /** Returns the answer if it is a success. Changes to the next peer if the current peer cannot answer. */
+  /**
+   * Returns the answer if it is a success. Changes to the next peer if the current peer cannot
+   * answer.
+   */
   private Optional<JsonNode> send(String method, String path, String body) {
     try {
       HttpURLConnection http =

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Eight processes compete for one lock and write to one {@link FencedFile}, while peers are killed, frozen
- * and cut off.
+ * Eight processes compete for one lock and write to one {@link FencedFile}, while peers are killed,
+ * frozen and cut off.
  */
 class LocksIT {
   private static final int CLIENTS = 8;

@@ -42,7 +42,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   <li>{@code GET /completed} returns the number of completed orders.
  * </ul>
  *
- * <p>Each step of an order appends a line {@code ORDER STEP} to the file named by the setting {@code orders.journal}. On the schedule in the setting {@code orders.report}, one of the processes appends the number of completed orders.
+ * <p>Each step of an order appends a line {@code ORDER STEP} to the file named by the setting
+ * {@code orders.journal}. On the schedule in the setting {@code orders.report}, one of the
+ * processes appends the number of completed orders.
  */
 final class Orders {
   private static final String KIND = "order";

@@ -106,12 +106,12 @@ public final class Browser implements AutoCloseable {
   /**
    * Takes a narrow dark screenshot and a wide light one, and checks that the page fits both widths.
    */
-  public void photograph(String name) throws IOException {
-    photograph(name, 380, "dark");
-    photograph(name, 1280, "light");
+  public void takeScreenshots(String name) throws IOException {
+    takeScreenshots(name, 380, "dark");
+    takeScreenshots(name, 1280, "light");
   }
 
-  private void photograph(String name, int width, String scheme) throws IOException {
+  private void takeScreenshots(String name, int width, String scheme) throws IOException {
     driver.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
         Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", false));

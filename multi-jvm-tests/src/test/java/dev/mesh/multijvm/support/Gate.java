@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 
 /**
  * Keeps tasks running until the test opens the gate, so that tests do not depend on the machine's
- * speed. The gate is a file: its tasks end when the file is deleted. The tasks therefore also end when
- * the test deletes its folder, even if their peer was killed. Used by one thread.
+ * speed. The gate is a file: its tasks end when the file is deleted. The tasks therefore also end
+ * when the test deletes its folder, even if their peer was killed. Used by one thread.
  */
 public final class Gate {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -44,7 +44,7 @@ public final class Gate {
         .add("-c")
         .add("while test -e '" + file + "'; do sleep 0.2; done");
     return IntStream.range(0, count)
-        .mapToObj(i -> MeshClient.task(prefix + "-" + i, "exec", payload.toString()))
+        .mapToObj(i -> TestClient.task(prefix + "-" + i, "exec", payload.toString()))
         .toList();
   }
 

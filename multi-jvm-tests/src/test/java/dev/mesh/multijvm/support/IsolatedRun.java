@@ -37,8 +37,8 @@ public final class IsolatedRun {
   }
 
   /**
-   * Runs the work of a main class that {@link #run} has started, and ends the process with exit code 0, or 1 after a
-   * failure.
+   * Runs the work of a main class that {@link #run} has started, and ends the process with exit
+   * code 0, or 1 after a failure.
    */
   public static void runAndExit(Runnable work) {
     int exitCode = 1;

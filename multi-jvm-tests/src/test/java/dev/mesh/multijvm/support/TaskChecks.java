@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,12 +27,14 @@ public final class TaskChecks {
   private TaskChecks() {}
 
   /** Waits until {@code client} reports all of these tasks as completed. */
-  public static void awaitCompleted(MeshClient client, Collection<String> ids) {
+  public static void awaitCompleted(TestClient client, Collection<String> ids) {
     awaitCompleted(() -> client, ids);
   }
 
-  /** Waits until all of these tasks are completed. Gets a client from the supplier for each poll. */
-  public static void awaitCompleted(Supplier<MeshClient> client, Collection<String> ids) {
+  /**
+   * Waits until all of these tasks are completed. Gets a client from the supplier for each poll.
+   */
+  public static void awaitCompleted(Supplier<TestClient> client, Collection<String> ids) {
     await("all " + ids.size() + " tasks are completed")
         .atMost(TestPeer.TIMEOUT)
         .pollInterval(POLL_INTERVAL)
@@ -40,7 +42,7 @@ public final class TaskChecks {
         .untilAsserted(() -> assertEquals(Set.of(), notCompleted(client.get(), ids)));
   }
 
-  private static Set<String> notCompleted(MeshClient client, Collection<String> ids) {
+  private static Set<String> notCompleted(TestClient client, Collection<String> ids) {
     Set<String> rest = new HashSet<>(ids);
     rest.removeAll(client.idsOf("completed"));
     return rest;
@@ -51,7 +53,7 @@ public final class TaskChecks {
    * latest attempt and token.
    */
   public static void assertAcceptedOnce(
-      List<? extends TestPeer> peers, MeshClient client, Collection<String> ids) {
+      List<? extends TestPeer> peers, TestClient client, Collection<String> ids) {
     Set<String> runs = runs(peers);
     for (String id : ids) {
       JsonNode task = client.awaitTask(id);
@@ -66,7 +68,7 @@ public final class TaskChecks {
   }
 
   /** Checks that each of these tasks was awarded (assigned to a peer) more than once. */
-  public static void assertAwardedAgain(MeshClient client, Collection<String> ids) {
+  public static void assertAwardedAgain(TestClient client, Collection<String> ids) {
     for (String id : ids) {
       JsonNode task = client.awaitTask(id);
       assertTrue(task.path("attempt").asInt() > 1, () -> "the task was not awarded again: " + task);

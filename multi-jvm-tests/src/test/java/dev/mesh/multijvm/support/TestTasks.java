@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -20,7 +20,7 @@ public final class TestTasks {
         .mapToObj(i -> "%s-%05d".formatted(prefix, i))
         .map(
             id ->
-                MeshClient.task(id, "sleep", "PT%d.%03dS".formatted(millis / 1000, millis % 1000)))
+                TestClient.task(id, "sleep", "PT%d.%03dS".formatted(millis / 1000, millis % 1000)))
         .toList();
   }
 
@@ -30,7 +30,7 @@ public final class TestTasks {
    *
    * @return the ids of the tasks
    */
-  public static List<String> submit(MeshClient client, List<ObjectNode> tasks) {
+  public static List<String> submit(TestClient client, List<ObjectNode> tasks) {
     return await("all " + tasks.size() + " tasks are acknowledged")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)

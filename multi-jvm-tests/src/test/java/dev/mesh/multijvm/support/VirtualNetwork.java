@@ -89,7 +89,10 @@ public final class VirtualNetwork implements AutoCloseable {
     runAt(host, "ip", "link", "set", "eth0", "up");
   }
 
-  /** Starts a process that keeps a new namespace alive until this process ends or closes the network. */
+  /**
+   * Starts a process that keeps a new namespace alive until this process ends or closes the
+   * network.
+   */
   private static Process startHolder() {
     try {
       Process holder = new ProcessBuilder("unshare", "--net", "sh", "-c", "echo; cat").start();

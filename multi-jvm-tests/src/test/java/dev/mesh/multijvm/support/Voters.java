@@ -3,7 +3,7 @@ package dev.mesh.multijvm.support;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mesh.testkit.MeshClient;
+import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -16,7 +16,7 @@ public final class Voters {
   private Voters() {}
 
   /** Waits until each group has this number of voters. */
-  public static void awaitCounts(MeshClient client, int count) {
+  public static void awaitCounts(TestClient client, int count) {
     await(count + " voters of each group")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)
@@ -27,8 +27,11 @@ public final class Voters {
                     client.voters().values().stream().map(Set::size).collect(Collectors.toSet())));
   }
 
-  /** Waits until a peer is no longer a voter of any group, and each group has {@code voters} other voters. */
-  public static void awaitReplaced(MeshClient client, String peer, int voters) {
+  /**
+   * Waits until a peer is no longer a voter of any group, and each group has {@code voters} other
+   * voters.
+   */
+  public static void awaitReplaced(TestClient client, String peer, int voters) {
     await(peer + " is replaced")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)
@@ -41,7 +44,7 @@ public final class Voters {
   }
 
   /** Waits until a peer is a voter of at least one group. */
-  public static void awaitVoter(MeshClient client, String peer) {
+  public static void awaitVoter(TestClient client, String peer) {
     await(peer + " is a voter")
         .atMost(TestPeer.TIMEOUT)
         .ignoreException(UncheckedIOException.class)

@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Builds the keys under which the data of persistent actors is stored. A key consists of the kind of data, the length of the persistence id, the id, and any numbers (big-endian). So keys sort by actor and number. Because the length comes first, the keys of two actors stay apart even if one id is a prefix of the other.
+ * Builds the keys under which the data of persistent actors is stored. A key consists of the kind
+ * of data, the length of the persistence id, the id, and any numbers (big-endian). So keys sort by
+ * actor and number. Because the length comes first, the keys of two actors stay apart even if one
+ * id is a prefix of the other.
  */
 final class ActorKeys {
   /** The longest persistence id, in bytes of UTF-8. */

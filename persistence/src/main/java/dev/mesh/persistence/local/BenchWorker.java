@@ -62,7 +62,10 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
     this.recovered = recovered;
   }
 
-  /** Creates the actor's behavior. After its recovery, the actor completes {@code recovered} with a reference to itself. */
+  /**
+   * Creates the actor's behavior. After its recovery, the actor completes {@code recovered} with a
+   * reference to itself.
+   */
   static Behavior<Command> create(
       String id, JournalBench.Load load, CompletableFuture<ActorRef<Command>> recovered) {
     return Behaviors.setup(context -> new BenchWorker(context, id, load, recovered));

@@ -57,7 +57,8 @@ final class EventCodec {
   }
 
   /**
-   * Decodes an event. Throws {@link StoreException} if the record is damaged, and passes on any exception from the event's serializer.
+   * Decodes an event. Throws {@link StoreException} if the record is damaged, and passes on any
+   * exception from the event's serializer.
    */
   PersistentRepr decode(String id, long number, byte[] key, byte[] record, StoreReader from) {
     ByteBuffer source = Records.open(record, VERSION, from, Keyspace.EVENTS, key);

@@ -14,9 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The stored events of persistent actors, numbered from 1 for each actor. An actor's highest sequence number is kept even after its events are deleted. An append must continue after the highest number, so a
- * second writer with the same persistence id can neither overwrite an event nor leave a gap.
- * Thread-safe.
+ * The stored events of persistent actors, numbered from 1 for each actor. An actor's highest
+ * sequence number is kept even after its events are deleted. An append must continue after the
+ * highest number, so a second writer with the same persistence id can neither overwrite an event
+ * nor leave a gap. Thread-safe.
  */
 public final class EventLog {
   private static final byte EVENT = 'E';
@@ -61,7 +62,10 @@ public final class EventLog {
     this.store = store;
   }
 
-  /** Returns the event log of {@code store}. All actor systems that use this store get the same instance. */
+  /**
+   * Returns the event log of {@code store}. All actor systems that use this store get the same
+   * instance.
+   */
   static EventLog of(Store store) {
     return store.shared(EventLog.class, EventLog::new);
   }

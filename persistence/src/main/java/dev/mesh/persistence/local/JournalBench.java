@@ -18,8 +18,9 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures the local journal under load from persistent actors. Each actor persists its next events as soon as the
- * last ones are acknowledged. The methods block; they are meant for the command line.
+ * Measures the local journal under load from persistent actors. Each actor persists its next events
+ * as soon as the last ones are acknowledged. The methods block; they are meant for the command
+ * line.
  */
 public final class JournalBench {
   private JournalBench() {}

@@ -61,7 +61,8 @@ public final class LocalJournal extends AsyncWriteJournal {
   }
 
   /**
-   * Adds the records of an atomic write to {@code runs}. Returns the reason if the write is rejected.
+   * Adds the records of an atomic write to {@code runs}. Returns the reason if the write is
+   * rejected.
    */
   private Optional<Exception> encode(AtomicWrite write, List<EventLog.Run> runs) {
     long first = write.lowestSequenceNr();

@@ -7,7 +7,8 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * A serialized value with everything needed to deserialize it: its serializer's id, the manifest and the bytes.
+ * A serialized value with everything needed to deserialize it: its serializer's id, the manifest
+ * and the bytes.
  */
 final class SerializedValue {
   private final int serializer;

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Snapshots of persistent actors. Each snapshot has a head (metadata that the caller encodes) and a body. The body is split into parts, so that no stored value is large. Head and body are written in one batch, which is held in memory. Reads
- * block. Thread-safe.
+ * Snapshots of persistent actors. Each snapshot has a head (metadata that the caller encodes) and a
+ * body. The body is split into parts, so that no stored value is large. Head and body are written
+ * in one batch, which is held in memory. Reads block. Thread-safe.
  */
 final class SnapshotRecords {
   private static final byte HEAD = 'S';
@@ -66,7 +67,10 @@ final class SnapshotRecords {
     return heads;
   }
 
-  /** Returns the body of a snapshot. Pass the same {@code reader} that was used to read the snapshot's head. */
+  /**
+   * Returns the body of a snapshot. Pass the same {@code reader} that was used to read the
+   * snapshot's head.
+   */
   byte[] body(StoreReader reader, String id, long number) {
     byte[] headKey = ActorKeys.of(HEAD, id, number);
     byte[] head = reader.get(Keyspace.SNAPSHOTS, headKey);

@@ -47,8 +47,8 @@ public final class CompositeMachine extends StoredMachine {
    * Opens the state of a group. It is empty at first.
    *
    * @param reads runs queries, which read from disk
-   * @param parts constructors of the parts; all parts share the given store. Part number 2 is reserved
-   *     for sessions.
+   * @param parts constructors of the parts; all parts share the given store. Part number 2 is
+   *     reserved for sessions.
    */
   public static CompositeMachine open(
       Store store, GroupId group, Executor reads, List<Function<GroupStore, MachinePart>> parts) {

@@ -8,8 +8,9 @@ import dev.mesh.protocols.GroupId;
 import java.nio.ByteBuffer;
 
 /**
- * The changes that one log entry makes to the state of a group. The state machine chooses the keys, and {@link GroupKeys} adds a prefix to them. Values
- * are stored with a format version and a checksum. Used by the machine's thread only.
+ * The changes that one log entry makes to the state of a group. The state machine chooses the keys,
+ * and {@link GroupKeys} adds a prefix to them. Values are stored with a format version and a
+ * checksum. Used by the machine's thread only.
  */
 public final class GroupChanges {
   private final Batch batch = new Batch();

@@ -9,8 +9,9 @@ import java.util.Arrays;
  * Where the state of a group lies in {@link Keyspace#MACHINE}. Each key consists of the group (2
  * bytes), the generation (4 bytes) and the key that the state machine has chosen.
  *
- * <p>A generation is a numbered copy of the group's state, and one generation is current. A received snapshot is written into the next generation, which then becomes current. Generation 0 holds only the {@link GroupPointer}, which names the
- * current generation.
+ * <p>A generation is a numbered copy of the group's state, and one generation is current. A
+ * received snapshot is written into the next generation, which then becomes current. Generation 0
+ * holds only the {@link GroupPointer}, which names the current generation.
  */
 final class GroupKeys {
   private static final int PREFIX_BYTES = Short.BYTES + Integer.BYTES;

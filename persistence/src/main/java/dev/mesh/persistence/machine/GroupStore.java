@@ -55,7 +55,9 @@ public final class GroupStore {
     batch.deleteRange(Keyspace.MACHINE, GroupKeys.pointer(group), GroupKeys.end(group));
   }
 
-  /** Returns the index of the last entry whose changes are queued or stored, or 0 if there is none. */
+  /**
+   * Returns the index of the last entry whose changes are queued or stored, or 0 if there is none.
+   */
   public long appliedIndex() {
     return appliedIndex;
   }

@@ -3,8 +3,9 @@ package dev.mesh.persistence.machine;
 import dev.mesh.protocols.Bytes;
 
 /**
- * One part of a {@link CompositeMachine}, such as the journal or the shared memory. Like a {@link StateMachine} it is deterministic.
- * All methods except {@link #answer} are called by the machine's thread.
+ * One part of a {@link CompositeMachine}, such as the journal or the shared memory. Like a {@link
+ * StateMachine} it is deterministic. All methods except {@link #answer} are called by the machine's
+ * thread.
  *
  * <p>Each part has a fixed number from 0 to 15. All its commands, queries and keys have this number
  * in the high four bits of their first byte. Several parts can therefore share a log and a store.

@@ -6,7 +6,8 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * The commands of {@link SessionPart}. The encoding is one byte for the {@link MachinePart} number and the format version, one byte for the kind of command, and then the fields in order.
+ * The commands of {@link SessionPart}. The encoding is one byte for the {@link MachinePart} number
+ * and the format version, one byte for the kind of command, and then the fields in order.
  */
 sealed interface SessionCommand {
   /** The first byte of each command: machine part 2, format version 1. */
@@ -75,7 +76,10 @@ sealed interface SessionCommand {
     return decoded;
   }
 
-  /** The outcome of a {@link Run} command. Do not reorder the constants: they are encoded by position. */
+  /**
+   * The outcome of a {@link Run} command. Do not reorder the constants: they are encoded by
+   * position.
+   */
   enum Status {
     /** The command was applied, now or earlier. */
     DONE,

@@ -13,14 +13,17 @@ import java.util.function.BiFunction;
 
 /**
  * Applies each command of a client session once, however often it is committed (Raft thesis,
- * section 6.3). The table of sessions is held in memory, and each session is also a stored row.
- * The table's limits are constants and not settings, because they must be equal at all replicas.
+ * section 6.3). The table of sessions is held in memory, and each session is also a stored row. The
+ * table's limits are constants and not settings, because they must be equal at all replicas.
  */
 final class SessionPart implements MachinePart {
   /** The maximum number of sessions. Opening another one evicts the least recently used session. */
   static final int MAX_SESSIONS = 1024;
 
-  /** The maximum number of answers that a session keeps. It is also the limit for a client's unanswered commands. */
+  /**
+   * The maximum number of answers that a session keeps. It is also the limit for a client's
+   * unanswered commands.
+   */
   static final int MAX_ANSWERS = 4096;
 
   private static final int NUMBER = 2;

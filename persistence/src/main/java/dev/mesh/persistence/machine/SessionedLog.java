@@ -19,8 +19,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A {@link ReplicatedLog} that applies each command at most once, even if the underlying log proposes the command
- * again after an unknown outcome. The first command for a group opens a session with that group, and the commands of a session are numbered. If a group has dropped the session, the next command opens another.
+ * A {@link ReplicatedLog} that applies each command at most once, even if the underlying log
+ * proposes the command again after an unknown outcome. The first command for a group opens a
+ * session with that group, and the commands of a session are numbered. If a group has dropped the
+ * session, the next command opens another.
  *
  * <p>A command that fails with {@code OUTCOME_UNKNOWN} was applied once or not at all. Thread-safe.
  * No call blocks.

@@ -24,7 +24,8 @@ public final class SnapshotReader implements AutoCloseable {
   /**
    * A chunk of a snapshot.
    *
-   * @param bytes the content, including its CRC-32C; the next chunk begins at this chunk's offset plus the length of {@code bytes}
+   * @param bytes the content, including its CRC-32C; the next chunk begins at this chunk's offset
+   *     plus the length of {@code bytes}
    * @param last whether the snapshot ends here
    */
   public record Chunk(Bytes bytes, boolean last) {}
@@ -58,8 +59,9 @@ public final class SnapshotReader implements AutoCloseable {
   }
 
   /**
-   * Looks for the chunk that begins at {@code offset}, in order to resume a transfer. Another reader of the same state has sent the earlier chunks. Stops after about 1 MiB, so that the thread is soon free for other
-   * work.
+   * Looks for the chunk that begins at {@code offset}, in order to resume a transfer. Another
+   * reader of the same state has sent the earlier chunks. Stops after about 1 MiB, so that the
+   * thread is soon free for other work.
    *
    * @param maxBytes the size of the chunks, as for {@link #read}
    * @return false if the search is not finished; call this method again

@@ -39,7 +39,9 @@ public final class StagedState {
     return write();
   }
 
-  /** Makes this staged state the group's current state. Completes when the whole state is on disk. */
+  /**
+   * Makes this staged state the group's current state. Completes when the whole state is on disk.
+   */
   public CompletionStage<Long> finish(long appliedIndex) {
     return finish(appliedIndex, Bytes.EMPTY);
   }

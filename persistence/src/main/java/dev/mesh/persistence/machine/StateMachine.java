@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The state that a Raft group replicates. Commands change the state, one log entry after the other. A machine is deterministic: the same commands in the same order give the same state and the same answers at
- * every replica. Therefore a machine reads no clock, uses no random numbers and looks at nothing
- * but its own state.
+ * The state that a Raft group replicates. Commands change the state, one log entry after the other.
+ * A machine is deterministic: the same commands in the same order give the same state and the same
+ * answers at every replica. Therefore a machine reads no clock, uses no random numbers and looks at
+ * nothing but its own state.
  *
  * <p><b>Durability.</b> The changes of an entry and its index are one write batch. The machine
  * queues this batch but does not wait for it. If a crash loses the batch, the replica applies the
- * entry again from the group's log. Such a crash also loses all later writes of the replica, such as the compaction of the log up to that entry, because all writes go through the same write-ahead log.
+ * entry again from the group's log. Such a crash also loses all later writes of the replica, such
+ * as the compaction of the log up to that entry, because all writes go through the same write-ahead
+ * log.
  *
  * <p><b>Threads.</b> Only the group's actor calls a machine. The returned stages complete on other
  * threads. No call waits for the disk to sync.
@@ -41,9 +44,9 @@ public interface StateMachine {
    * machine that does not store every change. Does nothing if the machine is already storing its
    * state. May be called often.
    *
-   * @param pressing whether the group will soon refuse commands until the state is stored
+   * @param isUrgent whether the group will soon refuse commands until the state is stored
    */
-  default void requestSnapshot(boolean pressing) {}
+  default void requestSnapshot(boolean isUrgent) {}
 
   /**
    * Returns the metadata that {@link SnapshotWriter#finish} stored with the present state. Empty if

@@ -27,7 +27,8 @@ public record StoredState(long appliedIndex, Bytes snapshotMetadata) {
   }
 
   /**
-   * Copies a group's state into another store. Leaves out the snapshot metadata, because the metadata names the group's old members. Blocks.
+   * Copies a group's state into another store. Leaves out the snapshot metadata, because the
+   * metadata names the group's old members. Blocks.
    */
   public static void copy(StoreReader from, GroupId group, Store to) {
     int generation = GroupPointer.read(from, group).generation();

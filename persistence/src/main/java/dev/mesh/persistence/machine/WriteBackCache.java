@@ -60,7 +60,10 @@ public final class WriteBackCache {
     changedKeys.add(wrapped);
   }
 
-  /** Notes that all changes since the last call are in the write numbered {@code writeNumber}. Drops rows already written. */
+  /**
+   * Notes that all changes since the last call are in the write numbered {@code writeNumber}. Drops
+   * rows already written.
+   */
   public void onCommitted(long writeNumber) {
     if (changedKeys.isEmpty() && unwritten.isEmpty()) {
       return;

@@ -36,7 +36,8 @@ public final class GroupCopy {
   /**
    * Reads a group from a peer's store.
    *
-   * @param commitIndex an index that the peer has applied. If the stored state is already beyond this index, the copy has that newer state
+   * @param commitIndex an index that the peer has applied. If the stored state is already beyond
+   *     this index, the copy has that newer state
    * @throws StoreException if the store does not have the group up to that index
    */
   public GroupCopy(StoreReader source, GroupId group, long commitIndex) {

@@ -14,7 +14,8 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * The findings of {@link LogInspector} about one group. If a problem ended the reading early, the findings cover only the part before the problem.
+ * The findings of {@link LogInspector} about one group. If a problem ended the reading early, the
+ * findings cover only the part before the problem.
  *
  * @param compacted the compaction point, where the log begins; at index 0 it has the replica's
  *     initial membership
@@ -67,7 +68,10 @@ public record GroupInspection(
         .filter(latest -> !latest.voters().isEmpty());
   }
 
-  /** Reads the membership in an entry. Returns empty if the entry is damaged; {@code problems} reports such damage. */
+  /**
+   * Reads the membership in an entry. Returns empty if the entry is damaged; {@code problems}
+   * reports such damage.
+   */
   private static Optional<Membership> readMembers(Entry entry) {
     try {
       return Optional.of(Membership.fromBytes(entry.payload()));

@@ -24,8 +24,8 @@ import java.util.TreeMap;
 /**
  * The groups that this peer holds a replica of. A replica is recorded before its log is opened. If
  * a crash interrupts an erasure, the next start completes it. An erased replica leaves a record, so
- * that a later replica of the same group is not mistaken for the erased replica. Methods block until the change is
- * on disk. Not thread-safe.
+ * that a later replica of the same group is not mistaken for the erased replica. Methods block
+ * until the change is on disk. Not thread-safe.
  */
 public final class HeldReplicas {
   private static final int VERSION = 1;
@@ -51,8 +51,8 @@ public final class HeldReplicas {
   /**
    * A replica on this peer.
    *
-   * @param incarnation distinguishes this replica from this peer's earlier and later replicas of the group, see {@link
-   *     Membership}
+   * @param incarnation distinguishes this replica from this peer's earlier and later replicas of
+   *     the group, see {@link Membership}
    * @param bootstrap the membership with which its log began
    */
   public record Held(long incarnation, Membership bootstrap) {}
@@ -137,9 +137,10 @@ public final class HeldReplicas {
   }
 
   /**
-   * Forgets which replicas were erased, by adding deletions to {@code batch}. This peer can then be a founder of those groups again. Use this only when the mesh gives up its lost peers. Groups that have
-   * lost all replicas are then founded again, and the votes and acknowledgements of the old
-   * replicas no longer count.
+   * Forgets which replicas were erased, by adding deletions to {@code batch}. This peer can then be
+   * a founder of those groups again. Use this only when the mesh gives up its lost peers. Groups
+   * that have lost all replicas are then founded again, and the votes and acknowledgements of the
+   * old replicas no longer count.
    */
   public static void forgetErased(StoreReader store, Batch batch) {
     read(store).erased().forEach(group -> batch.delete(Keyspace.META, key(group)));

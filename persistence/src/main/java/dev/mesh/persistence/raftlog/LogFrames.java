@@ -17,8 +17,8 @@ import java.util.List;
 
 /**
  * The keys and values of one group's log in {@link Keyspace#LOGS}. Batches are numbered from 1, and
- * a {@link Head} record says which batches were dropped. Every value is a {@linkplain Records record} that begins
- * with the ids of the mesh and the group.
+ * a {@link Head} record says which batches were dropped. Every value is a {@linkplain Records
+ * record} that begins with the ids of the mesh and the group.
  */
 final class LogFrames {
   private static final byte HEAD = 'H';

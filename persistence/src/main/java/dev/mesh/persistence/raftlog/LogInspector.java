@@ -23,9 +23,12 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 
 /**
- * Inspects the replicas of a stopped peer and reports what is inconsistent. If no problem is reported for a group, the peer can start its replica of that group. Changes nothing on disk. Not thread-safe.
+ * Inspects the replicas of a stopped peer and reports what is inconsistent. If no problem is
+ * reported for a group, the peer can start its replica of that group. Changes nothing on disk. Not
+ * thread-safe.
  *
- * <p>Holds one group's log in memory at a time, as a running peer does. Lists at most {@value #MAX_PROBLEMS} problems for each group, and only counts the rest.
+ * <p>Holds one group's log in memory at a time, as a running peer does. Lists at most {@value
+ * #MAX_PROBLEMS} problems for each group, and only counts the rest.
  */
 public final class LogInspector implements AutoCloseable {
   static final int MAX_PROBLEMS = 20;
@@ -59,8 +62,8 @@ public final class LogInspector implements AutoCloseable {
   /**
    * Opens the folder of a stopped peer.
    *
-   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged as a whole, or has
-   *     another format
+   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged as a
+   *     whole, or has another format
    */
   public static LogInspector open(Path folder, StoreSettings settings, PayloadDecoder decoder) {
     ReadOnlyStore store = ReadOnlyStore.open(folder, settings);
@@ -87,8 +90,9 @@ public final class LogInspector implements AutoCloseable {
   }
 
   /**
-   * Returns the groups that have a record in {@link HeldReplicas}, a log or a machine's state in the store, in order.
-   * Leaves out groups that are half erased: the next start completes the erasure.
+   * Returns the groups that have a record in {@link HeldReplicas}, a log or a machine's state in
+   * the store, in order. Leaves out groups that are half erased: the next start completes the
+   * erasure.
    */
   public List<GroupId> groups() {
     TreeSet<GroupId> groups = new TreeSet<>(onRecord.held().keySet());

@@ -11,11 +11,13 @@ import java.util.function.Consumer;
 
 /**
  * The Raft logs of this peer's groups. Each {@code Persist} effect of a Raft core is one batch of
- * records in the store, and a log is recovered by replaying its records in order. Batches are written straight
- * to the store, not through a persistent actor, so that a group can have many writes under way.
+ * records in the store, and a log is recovered by replaying its records in order. Batches are
+ * written straight to the store, not through a persistent actor, so that a group can have many
+ * writes under way.
  *
- * <p>A compaction or the installation of a snapshot writes a record. Once that record is synced, the prefix of the log is dropped ({@link LogRecord} says what may be dropped). Thread-safe. A {@link LogWriter} is not
- * thread-safe, and each group must have only one.
+ * <p>A compaction or the installation of a snapshot writes a record. Once that record is synced,
+ * the prefix of the log is dropped ({@link LogRecord} says what may be dropped). Thread-safe. A
+ * {@link LogWriter} is not thread-safe, and each group must have only one.
  */
 public final class RaftLogStore {
   private final Store store;

@@ -28,7 +28,10 @@ final class AppendBatch {
   private final List<Append> appends = new ArrayList<>();
   private long nextSeqNr;
 
-  /** The number of placeholders for rejected events (see {@link EventRow}) that are not yet in an append. They are stored only when an event follows. */
+  /**
+   * The number of placeholders for rejected events (see {@link EventRow}) that are not yet in an
+   * append. They are stored only when an event follows.
+   */
   private int placeholders;
 
   private int lastAppendBytes;

@@ -9,13 +9,14 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The claims of this actor system's persistent actors, shared by journal and snapshot store. A claim is the right to write with a persistence id; a newer claim fences all earlier writers. A
+ * The claims of this actor system's persistent actors, shared by journal and snapshot store. A
+ * claim is the right to write with a persistence id; a newer claim fences all earlier writers. A
  * Pekko extension. Thread-safe.
  *
- * <p>When this cache is full, the least recently used claim is dropped. The next write of that actor
- * then claims its persistence id again; the sequence numbers still protect its events. Two actors
- * of one system with the same persistence id share a claim. Their appends differ only in the writer
- * id.
+ * <p>When this cache is full, the least recently used claim is dropped. The next write of that
+ * actor then claims its persistence id again; the sequence numbers still protect its events. Two
+ * actors of one system with the same persistence id share a claim. Their appends differ only in the
+ * writer id.
  */
 final class Claims implements Extension {
   private static final int CAPACITY = 200_000;

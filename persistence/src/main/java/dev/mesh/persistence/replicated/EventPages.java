@@ -18,8 +18,9 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Reads the events of the replicated journal page by page, without fencing the actors that write them. Any
- * replica that has applied the log up to {@code atLeast} can answer, so a page may show an older state than the previous page did. Thread-safe.
+ * Reads the events of the replicated journal page by page, without fencing the actors that write
+ * them. Any replica that has applied the log up to {@code atLeast} can answer, so a page may show
+ * an older state than the previous page did. Thread-safe.
  */
 final class EventPages {
   private final JournalClient client;

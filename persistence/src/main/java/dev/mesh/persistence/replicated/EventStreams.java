@@ -16,7 +16,8 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Turns pages of events into streams. The next page is read when the stream has delivered the one
- * before. A live stream that has delivered everything looks for more events after a pause. The pause doubles each time no event is found.
+ * before. A live stream that has delivered everything looks for more events after a pause. The
+ * pause doubles each time no event is found.
  */
 final class EventStreams {
   /** Reads the page that follows a position. */
@@ -63,7 +64,10 @@ final class EventStreams {
         .mapConcat(events -> events);
   }
 
-  /** Returns the next position. It never goes back, even if the page is from a replica that lags behind. */
+  /**
+   * Returns the next position. It never goes back, even if the page is from a replica that lags
+   * behind.
+   */
   private Position nextOf(Position at, Page page) {
     long after = Math.max(at.after(), page.through());
     return new Position(after, at.to(), pause(at, page));

@@ -61,8 +61,9 @@ final class JournalClient {
   }
 
   /**
-   * Applies a change with the epoch of this actor system's claim, see {@link Claims}. Claims the persistence id first if there is
-   * no claim yet. Fails with {@link JournalRefusedException} if the group refuses the change.
+   * Applies a change with the epoch of this actor system's claim, see {@link Claims}. Claims the
+   * persistence id first if there is no claim yet. Fails with {@link JournalRefusedException} if
+   * the group refuses the change.
    *
    * @param command creates the command for an epoch
    */

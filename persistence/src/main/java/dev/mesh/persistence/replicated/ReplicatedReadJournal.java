@@ -28,7 +28,8 @@ import org.apache.pekko.stream.javadsl.Source;
 import scala.Option;
 
 /**
- * Pekko Persistence queries of the replicated journal. Any replica can answer; the replica on this peer is preferred. Thread-safe.
+ * Pekko Persistence queries of the replicated journal. Any replica can answer; the replica on this
+ * peer is preferred. Thread-safe.
  *
  * <ul>
  *   <li><b>Current</b> queries return all events acknowledged before the stream was run, and then
@@ -232,8 +233,8 @@ public final class ReplicatedReadJournal
   }
 
   /**
-   * Returns equal ranges of slices. If the number of ranges is a multiple of the number of groups, each range is read from
-   * one group only.
+   * Returns equal ranges of slices. If the number of ranges is a multiple of the number of groups,
+   * each range is read from one group only.
    *
    * @param numberOfRanges must divide 1024
    */

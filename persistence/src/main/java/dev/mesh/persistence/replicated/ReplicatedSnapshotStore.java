@@ -34,8 +34,8 @@ import scala.runtime.BoxedUnit;
  * snapshot is held by the group that holds the actor's events. It is sent in parts and becomes
  * visible with the last one.
  *
- * <p>Loading a snapshot is the first step of a recovery. Therefore loading begins by fencing all earlier
- * writers of the persistence id: their saves and deletions fail from then on.
+ * <p>Loading a snapshot is the first step of a recovery. Therefore loading begins by fencing all
+ * earlier writers of the persistence id: their saves and deletions fail from then on.
  */
 public final class ReplicatedSnapshotStore extends SnapshotStore {
   private static final int MAX_DELETED_AT_ONCE = 1000;
@@ -139,8 +139,8 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   /**
-   * Remembers a failed save. Right after sending {@code SaveSnapshotFailure}, Pekko deletes the snapshot with the same
-   * sequence number, see {@link #doDeleteAsync(SnapshotMetadata)}.
+   * Remembers a failed save. Right after sending {@code SaveSnapshotFailure}, Pekko deletes the
+   * snapshot with the same sequence number, see {@link #doDeleteAsync(SnapshotMetadata)}.
    */
   @Override
   public PartialFunction<Object, BoxedUnit> receivePluginInternal() {

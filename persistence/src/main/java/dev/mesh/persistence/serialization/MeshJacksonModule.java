@@ -17,9 +17,10 @@ import java.io.IOException;
 import java.util.function.Function;
 
 /**
- * Tells Jackson how to read and write the basic types of {@code dev.mesh.protocols}, because that module does not depend on Jackson.
- * {@link PeerId} and {@link MeshId} are strings, {@link GroupId} is a number, {@link Bytes} is
- * binary; ids can also be map keys. Named in {@code pekko.serialization.jackson.jackson-modules}.
+ * Tells Jackson how to read and write the basic types of {@code dev.mesh.protocols}, because that
+ * module does not depend on Jackson. {@link PeerId} and {@link MeshId} are strings, {@link GroupId}
+ * is a number, {@link Bytes} is binary; ids can also be map keys. Named in {@code
+ * pekko.serialization.jackson.jackson-modules}.
  */
 public final class MeshJacksonModule extends SimpleModule {
   private static final long serialVersionUID = 1L;

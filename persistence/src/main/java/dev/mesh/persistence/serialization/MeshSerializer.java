@@ -19,8 +19,11 @@ import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
  * Serializes {@link WireMessage}s: one byte of format version, the 16 bytes of the sender's mesh
  * id, then the message as CBOR. The manifest is the class name. Thread-safe.
  *
- * <p>Reading throws {@link NotSerializableException} if a message comes from another mesh, has an unknown version, or is not a {@code WireMessage}. Pekko's remoting then logs the exception and drops
- * the message. The mesh id is not checked while sender or receiver has {@link MeshId#NONE}, because peers exchange messages before their mesh exists. The id is also not checked for a {@link WireMessage.ToAnyMesh}.
+ * <p>Reading throws {@link NotSerializableException} if a message comes from another mesh, has an
+ * unknown version, or is not a {@code WireMessage}. Pekko's remoting then logs the exception and
+ * drops the message. The mesh id is not checked while sender or receiver has {@link MeshId#NONE},
+ * because peers exchange messages before their mesh exists. The id is also not checked for a {@link
+ * WireMessage.ToAnyMesh}.
  */
 public final class MeshSerializer extends SerializerWithStringManifest {
   /** The format version that this program reads and writes. */

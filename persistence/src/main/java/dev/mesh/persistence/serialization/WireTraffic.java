@@ -50,7 +50,8 @@ public final class WireTraffic implements Extension {
   }
 
   /**
-   * Returns the messages sent per second, averaged over the last 30 to 60 s. The period is longer if this method is called rarely. Empty in the first second.
+   * Returns the messages sent per second, averaged over the last 30 to 60 s. The period is longer
+   * if this method is called rarely. Empty in the first second.
    */
   public synchronized OptionalDouble sentPerSecond() {
     Sample now = new Sample(nanoTime.getAsLong(), sent.sum());

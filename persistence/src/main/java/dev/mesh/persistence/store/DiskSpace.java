@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * The free space of the disk that holds the data folder, and what to do when it runs out.
  *
  * <ul>
- *   <li>{@link #lowReason}: new work is refused while there is still room to finish the work in progress, including RocksDB's compactions.
+ *   <li>{@link #lowReason}: new work is refused while there is still room to finish the work in
+ *       progress, including RocksDB's compactions.
  *   <li>{@link #canRetry}: a write that failed on a full disk is tried again. RocksDB keeps nothing
  *       of such a write, and resumes a few seconds after there is space. But if the write has left
  *       an incomplete record in the log, the process must be restarted. A failed sync is never

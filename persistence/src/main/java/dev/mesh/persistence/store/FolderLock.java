@@ -55,7 +55,8 @@ final class FolderLock implements AutoCloseable {
   }
 
   /**
-   * Locks a folder for reading: no peer can start on it until this lock is closed. Changes nothing in the folder.
+   * Locks a folder for reading: no peer can start on it until this lock is closed. Changes nothing
+   * in the folder.
    *
    * @throws StoreException if the folder is in use or cannot be read
    */

@@ -20,12 +20,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes all waiting batches together and syncs once for all of them (group commit). Writes and
- * their callbacks keep the order of {@link #submit}. The work runs on a dedicated thread, or on the event loop that submits most writes. Using the event loop saves waking another thread.
+ * their callbacks keep the order of {@link #submit}. The work runs on a dedicated thread, or on the
+ * event loop that submits most writes. Using the event loop saves waking another thread.
  *
- * <p>The first failure stops all writing permanently: after a failed sync nobody knows what is on disk, and
- * a second sync may succeed without the data of the first (Rebello et al., "Can Applications
- * Recover from fsync Failures?", USENIX ATC 2020). The only exception is a full disk: {@link
- * DiskSpace#canRetry}.
+ * <p>The first failure stops all writing permanently: after a failed sync nobody knows what is on
+ * disk, and a second sync may succeed without the data of the first (Rebello et al., "Can
+ * Applications Recover from fsync Failures?", USENIX ATC 2020). The only exception is a full disk:
+ * {@link DiskSpace#canRetry}.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
@@ -59,7 +60,9 @@ final class GroupCommit implements AutoCloseable {
 
   private final LongAdder syncs = new LongAdder();
 
-  /** The moving average of the duration of a synced write. Changed only by the thread that writes. */
+  /**
+   * The moving average of the duration of a synced write. Changed only by the thread that writes.
+   */
   private volatile long syncNanos;
 
   private final LongAdder writes = new LongAdder();
@@ -214,7 +217,10 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Writes the batches. Returns null on success, {@link #retryLater} if the disk is full, and otherwise the failure. */
+  /**
+   * Writes the batches. Returns null on success, {@link #retryLater} if the disk is full, and
+   * otherwise the failure.
+   */
   private StoreException write(ArrayDeque<QueuedWrite> taken, List<Batch> batches) {
     StoreException before = failure();
     if (before != null) {

@@ -7,7 +7,10 @@ import java.nio.charset.StandardCharsets;
  * family.
  */
 public enum Keyspace {
-  /** Data about the peer itself: the folder format, its identity, its promise in the bootstrap protocol, the list of its replicas, and past metrics. */
+  /**
+   * Data about the peer itself: the folder format, its identity, its promise in the bootstrap
+   * protocol, the list of its replicas, and past metrics.
+   */
   META("default"),
   /** Events of persistent actors. */
   EVENTS("events"),

@@ -28,8 +28,8 @@ public final class OpenStores {
   }
 
   /**
-   * A counted reference to an open store. The store is closed when its last lease is closed. Closing a lease twice does
-   * nothing.
+   * A counted reference to an open store. The store is closed when its last lease is closed.
+   * Closing a lease twice does nothing.
    */
   public static final class Lease implements AutoCloseable {
     private final Path folder;
@@ -68,7 +68,8 @@ public final class OpenStores {
   }
 
   /**
-   * Acquires a lease as {@link #acquire(Path, StoreSettings)} does. {@code wrap} may replace the engine, for example to inject failures in a test.
+   * Acquires a lease as {@link #acquire(Path, StoreSettings)} does. {@code wrap} may replace the
+   * engine, for example to inject failures in a test.
    */
   static Lease acquire(Path folder, StoreSettings settings, UnaryOperator<Engine> wrap) {
     Path key = folder.toAbsolutePath().normalize();

@@ -10,8 +10,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The facts that a peer stores permanently about itself, such as its id, its mesh, and its promise in the bootstrap protocol. Setters block
- * until the value is on disk, so they are for startup, not for actors. Thread-safe, except that {@link #peerId(Supplier)} must not be called concurrently while no id is stored.
+ * The facts that a peer stores permanently about itself, such as its id, its mesh, and its promise
+ * in the bootstrap protocol. Setters block until the value is on disk, so they are for startup, not
+ * for actors. Thread-safe, except that {@link #peerId(Supplier)} must not be called concurrently
+ * while no id is stored.
  */
 public final class PeerIdentity {
   private static final int VERSION = 1;

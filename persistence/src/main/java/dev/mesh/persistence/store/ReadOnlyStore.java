@@ -4,7 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The store of a stopped peer, opened for inspection. Changes nothing in the folder, and does not even make the repairs that a starting peer would make. Thread-safe.
+ * The store of a stopped peer, opened for inspection. Changes nothing in the folder, and does not
+ * even make the repairs that a starting peer would make. Thread-safe.
  */
 public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   private final Path folder;
@@ -22,8 +23,8 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   /**
    * Opens the store in {@code folder}. No peer can start on the folder until this store is closed.
    *
-   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged, or has another
-   *     format
+   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged, or has
+   *     another format
    */
   public static ReadOnlyStore open(Path folder, StoreSettings settings) {
     Path absolute = folder.toAbsolutePath().normalize();

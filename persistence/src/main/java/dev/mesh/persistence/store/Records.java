@@ -50,7 +50,8 @@ public final class Records {
    * Checks a record and returns its payload, without a copy.
    *
    * @param newest the newest format version that the caller reads
-   * @throws StoreException if the record is damaged or has a newer format; the message names folder and key
+   * @throws StoreException if the record is damaged or has a newer format; the message names folder
+   *     and key
    */
   public static ByteBuffer open(
       byte[] record, int newest, StoreReader from, Keyspace keyspace, byte[] key) {

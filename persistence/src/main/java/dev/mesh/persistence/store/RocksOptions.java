@@ -12,7 +12,10 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WALRecoveryMode;
 
-/** RocksDB's options. They suit a small machine, and make RocksDB detect data that is missing from its write-ahead log. */
+/**
+ * RocksDB's options. They suit a small machine, and make RocksDB detect data that is missing from
+ * its write-ahead log.
+ */
 final class RocksOptions implements AutoCloseable {
   private static final int BITS_PER_KEY = 10;
   private static final int BACKGROUND_JOBS = 2;

@@ -7,7 +7,9 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
-/** Reads from the open database ({@link RocksFiles}): either its newest state or a RocksDB snapshot. */
+/**
+ * Reads from the open database ({@link RocksFiles}): either its newest state or a RocksDB snapshot.
+ */
 final class RocksReader implements StoreReader.View {
   private static final int KEY_BYTES_SHOWN = 64;
 

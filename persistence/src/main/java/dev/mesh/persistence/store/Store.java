@@ -25,7 +25,9 @@ import org.rocksdb.RocksDBException;
  *   <li>While the disk is full, writes wait. Any other failure of a write makes the store read-only
  *       until the process is restarted.
  *   <li>New work is refused while the disk is nearly full or too slow: {@link #busyReason}.
- *   <li>A crash can leave an incomplete write at the end of the write-ahead log. Opening the store removes that write, but fails on any other damage, such as a missing or shortened log: {@link RocksOptions}.
+ *   <li>A crash can leave an incomplete write at the end of the write-ahead log. Opening the store
+ *       removes that write, but fails on any other damage, such as a missing or shortened log:
+ *       {@link RocksOptions}.
  * </ul>
  */
 public final class Store implements StoreReader, AutoCloseable {
@@ -125,7 +127,8 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Opens a store as {@link #open(Path, StoreSettings)} does. {@code wrap} may replace the {@link Engine}, for example to inject failures in a test.
+   * Opens a store as {@link #open(Path, StoreSettings)} does. {@code wrap} may replace the {@link
+   * Engine}, for example to inject failures in a test.
    */
   public static Store open(Path folder, StoreSettings settings, UnaryOperator<Engine> wrap) {
     Path absolute = folder.toAbsolutePath().normalize();
@@ -187,7 +190,9 @@ public final class Store implements StoreReader, AutoCloseable {
 
   /**
    * Queues a batch. The stage fails with {@link StoreException} if the write fails: its outcome is
-   * then unknown, and the store refuses further writes. The store accepts a write however long the queue is, so callers that can postpone work check {@link #busyReason} or {@link #whenRoom} first.
+   * then unknown, and the store refuses further writes. The store accepts a write however long the
+   * queue is, so callers that can postpone work check {@link #busyReason} or {@link #whenRoom}
+   * first.
    */
   public CompletionStage<Void> write(Batch batch, Durability durability) {
     CompletableFuture<Void> written = new CompletableFuture<>();
@@ -224,7 +229,8 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Completes when the queued writes take less than {@link StoreSettings#maxWaitingBytes}. If the stage has to wait, it completes on the thread that writes. Call this method before each write.
+   * Completes when the queued writes take less than {@link StoreSettings#maxWaitingBytes}. If the
+   * stage has to wait, it completes on the thread that writes. Call this method before each write.
    */
   public CompletionStage<Void> whenRoom() {
     return budget.whenRoom();

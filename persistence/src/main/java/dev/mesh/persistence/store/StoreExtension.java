@@ -29,7 +29,8 @@ public final class StoreExtension implements Extension {
   }
 
   /**
-   * Sets the store of this system. The caller has opened the store, and must close it after the system has ended.
+   * Sets the store of this system. The caller has opened the store, and must close it after the
+   * system has ended.
    *
    * @throws IllegalStateException if this system already uses another store
    */

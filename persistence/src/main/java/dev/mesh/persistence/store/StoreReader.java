@@ -7,7 +7,8 @@ package dev.mesh.persistence.store;
 public interface StoreReader {
   /**
    * The state of a store at one moment, for reading a large range in several steps. An open view
-   * keeps deleted data on disk, so close it soon. A view cannot be used after its store is closed. Not thread-safe.
+   * keeps deleted data on disk, so close it soon. A view cannot be used after its store is closed.
+   * Not thread-safe.
    */
   interface View extends StoreReader, AutoCloseable {
     @Override

@@ -9,7 +9,8 @@ import com.typesafe.config.ConfigException;
  * @param cacheBytes memory for blocks of the store's files
  * @param writeBufferBytes changes that each keyspace keeps in memory before it writes a sorted file
  * @param maxLogBytes length of the write-ahead log at which older changes are moved to sorted files
- * @param maxWaitingBytes memory for writes that wait for the disk; new work is refused once half of this memory is used
+ * @param maxWaitingBytes memory for writes that wait for the disk; new work is refused once half of
+ *     this memory is used
  */
 public record StoreSettings(
     long cacheBytes, long writeBufferBytes, long maxLogBytes, long maxWaitingBytes) {

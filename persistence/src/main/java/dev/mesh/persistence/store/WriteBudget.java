@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>A write is never refused, since most writes finish work that was accepted before. Instead, new
  * work is accepted only while less than half of the budget is used ({@link #busyReason}), and
- * accepted work continues while some of the budget is left ({@link #whenRoom}). A caller makes one write
- * each time {@code whenRoom} has completed, so the budget is exceeded only slightly.
+ * accepted work continues while some of the budget is left ({@link #whenRoom}). A caller makes one
+ * write each time {@code whenRoom} has completed, so the budget is exceeded only slightly.
  */
 final class WriteBudget {
   /** Memory that a queued write takes besides its keys and values. */

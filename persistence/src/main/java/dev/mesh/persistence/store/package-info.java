@@ -2,8 +2,9 @@
  * The peer's store: one RocksDB in its data folder, which everything durable is written to.
  *
  * <p>Begin with {@link dev.mesh.persistence.store.Store}. {@code GroupCommit} decides when a write
- * is synced and what happens when a write fails; {@code DiskSpace} and {@code WriteBudget} hold back new
- * work; {@link dev.mesh.persistence.store.OpenStores} shares a store within the process and {@link
- * dev.mesh.persistence.store.StoreExtension} returns the store of an actor system. Within this module, the package depends only on {@code dev.mesh.persistence}.
+ * is synced and what happens when a write fails; {@code DiskSpace} and {@code WriteBudget} hold
+ * back new work; {@link dev.mesh.persistence.store.OpenStores} shares a store within the process
+ * and {@link dev.mesh.persistence.store.StoreExtension} returns the store of an actor system.
+ * Within this module, the package depends only on {@code dev.mesh.persistence}.
  */
 package dev.mesh.persistence.store;

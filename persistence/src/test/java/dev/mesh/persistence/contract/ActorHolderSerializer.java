@@ -6,7 +6,8 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * A serializer that throws if the plugin has not set Pekko's transport information. Actor references cannot be serialized without that information.
+ * A serializer that throws if the plugin has not set Pekko's transport information. Actor
+ * references cannot be serialized without that information.
  */
 public final class ActorHolderSerializer extends SerializerWithStringManifest {
   private final ExtendedActorSystem system;

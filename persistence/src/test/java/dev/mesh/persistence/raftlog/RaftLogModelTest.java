@@ -28,7 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Writes random valid batches to a log, and simulates kills of the process in between. After each kill, replaying the stored records must give the same state as replaying the whole history without any compaction.
+ * Writes random valid batches to a log, and simulates kills of the process in between. After each
+ * kill, replaying the stored records must give the same state as replaying the whole history
+ * without any compaction.
  */
 class RaftLogModelTest {
   private static final int KILLS = 12;

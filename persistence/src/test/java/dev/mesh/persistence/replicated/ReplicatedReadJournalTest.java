@@ -181,7 +181,10 @@ class ReplicatedReadJournalTest {
         List.of(), all(journal.currentEventsBySlices("Other", 0, 1023, Offset.noOffset())));
   }
 
-  /** Returns the ids of the events as a set, because events of different groups can come in any order. */
+  /**
+   * Returns the ids of the events as a set, because events of different groups can come in any
+   * order.
+   */
   private static Set<String> ids(
       List<org.apache.pekko.persistence.query.typed.EventEnvelope<Notebook.Line>> events) {
     return events.stream()

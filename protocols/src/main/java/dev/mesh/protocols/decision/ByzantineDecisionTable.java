@@ -20,14 +20,15 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A {@link DecisionTable} for participants that may lie: any client, and up to f replicas. Each command comes with the participant
- * that has signed it. Not thread-safe.
+ * A {@link DecisionTable} for participants that may lie: any client, and up to f replicas. Each
+ * command comes with the participant that has signed it. Not thread-safe.
  *
  * <ul>
  *   <li>A participant casts only its own vote.
  *   <li>A decision's id is a digest of its proposer and its motion, so that no vote counts for
  *       another motion.
- *   <li>An approved motion with a type triggers an action, so the threshold of such a motion must require the approval of f + 1 replicas.
+ *   <li>An approved motion with a type triggers an action, so the threshold of such a motion must
+ *       require the approval of f + 1 replicas.
  *   <li>A decision expires, or counts as delivered, only when f + 1 replicas say so.
  *   <li>Each proposer has its own share of the table, and cannot open a dropped decision again.
  * </ul>
@@ -44,7 +45,8 @@ public final class ByzantineDecisionTable {
   /**
    * The data about a decision that the underlying {@link DecisionTable} does not store.
    *
-   * @param seconders while the decision is open, the replicas that want to expire it; afterwards, the replicas that have delivered it
+   * @param seconders while the decision is open, the replicas that want to expire it; afterwards,
+   *     the replicas that have delivered it
    */
   private record Kept(String id, String proposer, int bytes, SortedSet<String> seconders) {}
 

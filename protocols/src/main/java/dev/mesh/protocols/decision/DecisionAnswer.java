@@ -16,7 +16,10 @@ public sealed interface DecisionAnswer {
   enum Reason {
     NOT_FOUND,
     NOT_A_VOTER,
-    /** Another motion has this id, the voter has already voted differently, or the deadline has passed. */
+    /**
+     * Another motion has this id, the voter has already voted differently, or the deadline has
+     * passed.
+     */
     CONFLICT,
     TOO_LARGE,
     /** Too many decisions are open. */

@@ -18,13 +18,18 @@ import java.util.function.UnaryOperator;
  * A pure state machine, not thread-safe.
  *
  * <p>Only one peer, the voter's <i>teller</i>, accepts a vote of that voter. So all peers count the
- * same vote for a voter, and a decision cannot be approved at one peer and rejected at another. A peer that has received too few votes when counting ends treats the decision as expired, although other peers may have reached an outcome.
+ * same vote for a voter, and a decision cannot be approved at one peer and rejected at another. A
+ * peer that has received too few votes when counting ends treats the decision as expired, although
+ * other peers may have reached an outcome.
  *
  * <p>After each input, the host stores {@link #takeUnsaved} on disk. Only then may it answer
  * callers, and spread the {@link #ownTallies}.
  */
 public final class GossipVoting {
-  /** The maximum number of tallies of all peers together: a quarter of the entries that gossip can hold. */
+  /**
+   * The maximum number of tallies of all peers together: a quarter of the entries that gossip can
+   * hold.
+   */
   static final int MAX_TALLIES = EntryLimits.DEFAULT.maxEntries() / 4;
 
   /** The longest note about a delivery. */
@@ -100,7 +105,10 @@ public final class GossipVoting {
     return Optional.of(find(id));
   }
 
-  /** Merges the tally of another peer, and accepts the votes that the tally forwards to this peer as their teller. */
+  /**
+   * Merges the tally of another peer, and accepts the votes that the tally forwards to this peer as
+   * their teller.
+   */
   public void receive(Tally other, long nowMillis) {
     Decision theirs = other.decision();
     if (!tallies.containsKey(theirs.id())) {

@@ -15,7 +15,8 @@ import java.util.TreeMap;
  * others.
  *
  * @param tellers the peer through which each voter votes, in the order of the voters
- * @param closesAtMillis when counting ends: the deadline plus the time that gossip needs to reach all peers (the spreading time)
+ * @param closesAtMillis when counting ends: the deadline plus the time that gossip needs to reach
+ *     all peers (the spreading time)
  * @param forwarded votes that this peer has received and that other tellers have to accept
  */
 public record Tally(

@@ -17,8 +17,9 @@ import java.util.TreeMap;
  * replicates the directory, and every peer keeps a copy of it. Immutable.
  *
  * @param version the number of changes so far; 0 before the mesh is founded
- * @param slicedGroups the number of groups among which Pekko's slices (hash partitions of persistence ids) are divided: groups 1 to {@code
- *     slicedGroups}. It never changes after the mesh is founded
+ * @param slicedGroups the number of groups among which Pekko's slices (hash partitions of
+ *     persistence ids) are divided: groups 1 to {@code slicedGroups}. It never changes after the
+ *     mesh is founded
  * @param peers the registry. A majority in this mesh is a majority of these peers. If a group has a
  *     member that is not registered, that peer has lost its place and will be removed from the
  *     group
@@ -112,7 +113,8 @@ public record Directory(
 
   /**
    * Returns the directory after an operator has made the mesh forget lost peers. A group without
-   * any remaining voter keeps its old voters until group 0 restarts the group without data on other peers.
+   * any remaining voter keeps its old voters until group 0 restarts the group without data on other
+   * peers.
    */
   public Directory afterLossOf(Collection<PeerId> forgotten) {
     SortedMap<PeerId, PeerEntry> left = new TreeMap<>(peers);

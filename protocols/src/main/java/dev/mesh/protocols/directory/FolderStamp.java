@@ -24,7 +24,10 @@ import java.util.OptionalLong;
 public final class FolderStamp {
   private static final long INTERVAL_MILLIS = 60_000;
 
-  /** Lengthens the interval between stamps in a large mesh, because every stamp is a change of the directory. */
+  /**
+   * Lengthens the interval between stamps in a large mesh, because every stamp is a change of the
+   * directory.
+   */
   private static final long MILLIS_PER_PEER = 6_000;
 
   private final PeerId self;

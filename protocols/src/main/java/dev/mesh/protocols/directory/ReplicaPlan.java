@@ -32,8 +32,9 @@ import java.util.stream.Collectors;
  *       the registered peers has all data. A short absence moves nothing.
  *   <li><b>Copy first, then remove</b> ({@code step}). A move does not reduce the number of copies,
  *       with one exception: a leaving peer does not wait for a target peer that is unreachable.
- *   <li><b>One change at a time</b> in each group, and a limited number of concurrent copy operations in the whole mesh
- *       ({@link #steps}), because copying loads the disks and the network.
+ *   <li><b>One change at a time</b> in each group, and a limited number of concurrent copy
+ *       operations in the whole mesh ({@link #steps}), because copying loads the disks and the
+ *       network.
  *   <li><b>Never lose the quorum</b> ({@code ifQuorumRemains}). After a step, a majority of the
  *       voters must be reachable and up to date.
  *   <li><b>A leader hands over</b> before its replica is removed ({@code shrink}). In the end, the
@@ -84,8 +85,9 @@ public final class ReplicaPlan {
   }
 
   /**
-   * Returns the peers that should hold {@code group}; the first one should lead it. Witnesses ({@link Directory#WITNESS_ZONE}) come after the other peers. If there are too few other peers, lost peers fill the remaining places,
-   * current voters first.
+   * Returns the peers that should hold {@code group}; the first one should lead it. Witnesses
+   * ({@link Directory#WITNESS_ZONE}) come after the other peers. If there are too few other peers,
+   * lost peers fill the remaining places, current voters first.
    */
   public List<PeerId> targetReplicas(GroupId group) {
     int count = ReplicaPlacement.replicationFactor(ring.peers().size() + lostRing.peers().size());
@@ -131,7 +133,10 @@ public final class ReplicaPlan {
     return steps;
   }
 
-  /** Returns whether a replica is being copied. An unreachable learner does not count, because it causes no load. */
+  /**
+   * Returns whether a replica is being copied. An unreachable learner does not count, because it
+   * causes no load.
+   */
   private boolean isCopying(GroupStatus status) {
     return status.members().learners().stream().anyMatch(reachable::contains);
   }
@@ -186,7 +191,8 @@ public final class ReplicaPlan {
   }
 
   /**
-   * Returns the peers that should lead: usually only the first target peer that is not a witness. If the current leader is a witness, returns all target peers that are not witnesses.
+   * Returns the peers that should lead: usually only the first target peer that is not a witness.
+   * If the current leader is a witness, returns all target peers that are not witnesses.
    */
   private List<PeerId> preferredLeaders(GroupStatus status, List<PeerId> target) {
     return target.stream()

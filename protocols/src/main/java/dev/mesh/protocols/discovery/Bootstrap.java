@@ -93,7 +93,10 @@ public final class Bootstrap {
 
   private boolean meshStored;
 
-  /** Whether this peer has founded a mesh and lost its promise. Such a peer must never make another promise. */
+  /**
+   * Whether this peer has founded a mesh and lost its promise. Such a peer must never make another
+   * promise.
+   */
   private boolean hasLostPromise;
 
   /** The set that this peer would choose now. */
@@ -222,7 +225,10 @@ public final class Bootstrap {
         && latestOf(announcement.peer()).promise().isPresent();
   }
 
-  /** Takes the next step that the known announcements allow: joins a mesh, founds a mesh, or makes a promise. */
+  /**
+   * Takes the next step that the known announcements allow: joins a mesh, founds a mesh, or makes a
+   * promise.
+   */
   private void advance() {
     if (mesh.isEmpty()) {
       heard.values().removeIf(last -> nowMillis - last.atMillis() > contactTimeoutMillis);
@@ -296,8 +302,10 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the set to found a mesh with. If other peers have already promised themselves to sets that include this peer, chooses the lowest of these sets. Otherwise chooses the free peers (those without a promise) with the lowest ids. Empty if too few peers are free, if other peers are completing a set that
-   * excludes this peer, or if this peer has lost an earlier promise.
+   * Returns the set to found a mesh with. If other peers have already promised themselves to sets
+   * that include this peer, chooses the lowest of these sets. Otherwise chooses the free peers
+   * (those without a promise) with the lowest ids. Empty if too few peers are free, if other peers
+   * are completing a set that excludes this peer, or if this peer has lost an earlier promise.
    */
   private Optional<FoundingSet> chooseCandidate() {
     if (expect == 0 || hasLostPromise) {

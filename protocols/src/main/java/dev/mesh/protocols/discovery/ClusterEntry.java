@@ -48,7 +48,10 @@ final class ClusterEntry {
   /** When this peer last tried to join or form a cluster. */
   private OptionalLong triedAtMillis = OptionalLong.empty();
 
-  /** When this peer first noticed a better cluster to which it does not belong; empty while there is none. */
+  /**
+   * When this peer first noticed a better cluster to which it does not belong; empty while there is
+   * none.
+   */
   private OptionalLong outdoneSinceMillis = OptionalLong.empty();
 
   private Optional<PeerId> vote = Optional.empty();
@@ -97,7 +100,9 @@ final class ClusterEntry {
   }
 
   /**
-   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits another peer if, according to its last hello, this peer is not in its cluster. In that case, the local view still shows an earlier run of the other peer.
+   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits
+   * another peer if, according to its last hello, this peer is not in its cluster. In that case,
+   * the local view still shows an earlier run of the other peer.
    */
   private List<PeerId> clusterMates() {
     Set<PeerId> mates = new HashSet<>(cluster.reachable());
@@ -139,7 +144,8 @@ final class ClusterEntry {
   }
 
   /**
-   * Replaces the local actor system, because the system at {@code address} has removed this peer. A settled peer ignores the removal: the other system is on the losing side.
+   * Replaces the local actor system, because the system at {@code address} has removed this peer. A
+   * settled peer ignores the removal: the other system is on the losing side.
    */
   List<Effect> leaveAfterQuarantine(String address) {
     return mesh.isEmpty() || isSettled()

@@ -10,8 +10,8 @@ import java.util.Set;
 
 /**
  * Finds the other peers of the mesh and enters their cluster. A peer regularly sends a {@link
- * Hello} to its contacts and learns of more contacts from their hellos. Seeds are the first contacts and
- * have no other role.
+ * Hello} to its contacts and learns of more contacts from their hellos. Seeds are the first
+ * contacts and have no other role.
  *
  * <p>A peer is settled when it belongs to a mesh and is in a cluster with a majority of the
  * registered peers. Until then, it greets all contacts and asks for answers. A settled peer greets
@@ -262,7 +262,9 @@ public final class Discovery {
   }
 
   /**
-   * Decides between this peer's generation of the mesh and the sender's. A settled peer keeps its generation (see {@link FoundedMesh}). An unsettled peer forgets the same peers as the sender, or stops if it is one of the forgotten peers.
+   * Decides between this peer's generation of the mesh and the sender's. A settled peer keeps its
+   * generation (see {@link FoundedMesh}). An unsettled peer forgets the same peers as the sender,
+   * or stops if it is one of the forgotten peers.
    */
   private void compareGenerations(Hello hello) {
     FoundedMesh own = announcement.mesh().orElseThrow();

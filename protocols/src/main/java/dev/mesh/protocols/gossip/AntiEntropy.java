@@ -22,9 +22,9 @@ import java.util.Set;
  *   <li>One peer sends the hashes of its two trees ({@link Summary}).
  *   <li>Where the hashes differ, the peers answer each other with the hashes of the level below
  *       ({@link Branches}) until few items are left.
- *   <li>Then one peer lists the versions of its items ({@link Buckets}). The other sends the items of
- *       which it has a newer version ({@link Updates}), and asks for those of which it has an older
- *       version or none ({@link Request}).
+ *   <li>Then one peer lists the versions of its items ({@link Buckets}). The other sends the items
+ *       of which it has a newer version ({@link Updates}), and asks for those of which it has an
+ *       older version or none ({@link Request}).
  * </ol>
  */
 final class AntiEntropy {

@@ -20,8 +20,11 @@ import java.util.TreeSet;
  *
  * <ol>
  *   <li>A <b>tombstone</b> spreads like any other entry for {@link EntryLimits#tombstoneMillis}.
- *   <li>Then the tombstone becomes a <b>grave</b>: a record of the deletion that is kept outside the hash tree. This happens at all peers at about the same time. A peer sends a grave only to peers that still send the deleted entry. The peer forgets the grave once all registered peers have been reachable for {@code tombstoneMillis} without a
- *       break, because by then all of them have compared their states.
+ *   <li>Then the tombstone becomes a <b>grave</b>: a record of the deletion that is kept outside
+ *       the hash tree. This happens at all peers at about the same time. A peer sends a grave only
+ *       to peers that still send the deleted entry. The peer forgets the grave once all registered
+ *       peers have been reachable for {@code tombstoneMillis} without a break, because by then all
+ *       of them have compared their states.
  * </ol>
  *
  * <p>So {@code tombstoneMillis} must be several times longer than both the time to spread an update

@@ -136,7 +136,8 @@ public final class Gossip {
   }
 
   /**
-   * Creates an instance that starts with a given state, for example the state of the instance that it replaces.
+   * Creates an instance that starts with a given state, for example the state of the instance that
+   * it replaces.
    *
    * @param facts from {@link #peers}
    * @param entries from {@link #entries}

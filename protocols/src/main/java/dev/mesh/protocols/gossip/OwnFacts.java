@@ -28,7 +28,8 @@ final class OwnFacts {
   }
 
   /**
-   * Advances the version counter to a version that other peers hold. This is needed when {@link Gossip} is restarted while the process keeps running: otherwise the new facts would look old.
+   * Advances the version counter to a version that other peers hold. This is needed when {@link
+   * Gossip} is restarted while the process keeps running: otherwise the new facts would look old.
    *
    * @return whether the counter was behind
    */

@@ -13,8 +13,7 @@ import java.util.function.ToIntFunction;
  */
 final class TreeComparison {
   /**
-   * The maximum number of replies of each kind to a single message. Later rounds handle the
-   * rest.
+   * The maximum number of replies of each kind to a single message. Later rounds handle the rest.
    */
   static final int MAX_PARTS = 16;
 

@@ -4,8 +4,8 @@ package dev.mesh.protocols.gossip;
  * A version number that keeps growing when its writer restarts. The greater incarnation is newer;
  * within one incarnation, the greater counter is newer.
  *
- * @param incarnation grows with each start of the writer's process; 0 for entries of applications, whose counter
- *     is a clock
+ * @param incarnation grows with each start of the writer's process; 0 for entries of applications,
+ *     whose counter is a clock
  */
 public record Version(long incarnation, long counter) implements Comparable<Version> {
   @Override

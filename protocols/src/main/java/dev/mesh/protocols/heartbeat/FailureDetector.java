@@ -20,15 +20,30 @@ import java.util.TreeSet;
  *   <li><b>The link counts as cut</b> after half the time-out. All peers learn which links are cut,
  *       because that decides who may write ({@link dev.mesh.protocols.partition.PartitionJudge}).
  *   <li><b>The peer is suspected</b> after the time-out. The observer asks the others, and declares
- *       the peer failed when a majority of its observers agrees. The accused peer refutes the accusation by raising its
- *       incarnation. If a peer restarts, its earlier life (the previous run of its process) counts
- *       as failed.
+ *       the peer failed when a majority of its observers agrees. The accused peer refutes the
+ *       accusation by raising its incarnation. If a peer restarts, its earlier life (the previous
+ *       run of its process) counts as failed.
  * </ul>
  *
- * <p>Where to find each rule: <ul> <li>which peers observe which: {@link ObserverRings}; <li>who confirms a failure: {@link FailureQuorum}; <li>which of two updates wins: {@link HealthUpdate}; <li>how updates spread: {@link HealthBroadcasts}; <li>how this peer refutes an accusation: {@link OwnIncarnation}; <li>cut links: {@link LinkStateTable}; <li>longer time-outs while this peer is slow: {@link LocalHealth}; <li>pauses of this process: {@link PauseDetector}; <li>false accusers: {@link FalseAccusations}; <li>invalid messages: {@link HeartbeatRules}. </ul>
+ * <p>Where to find each rule:
  *
- * <p>In a small mesh, where all peers observe each other, a minority cannot declare anybody failed. In a larger mesh, a minority can declare a peer failed if the minority contains most of that peer's observers. This does no harm: the consequences of a failure
- * are committed by Raft groups, and the accused refutes when the link is back.
+ * <ul>
+ *   <li>which peers observe which: {@link ObserverRings};
+ *   <li>who confirms a failure: {@link FailureQuorum};
+ *   <li>which of two updates wins: {@link HealthUpdate};
+ *   <li>how updates spread: {@link HealthBroadcasts};
+ *   <li>how this peer refutes an accusation: {@link OwnIncarnation};
+ *   <li>cut links: {@link LinkStateTable};
+ *   <li>longer time-outs while this peer is slow: {@link LocalHealth};
+ *   <li>pauses of this process: {@link PauseDetector};
+ *   <li>false accusers: {@link FalseAccusations};
+ *   <li>invalid messages: {@link HeartbeatRules}.
+ * </ul>
+ *
+ * <p>In a small mesh, where all peers observe each other, a minority cannot declare anybody failed.
+ * In a larger mesh, a minority can declare a peer failed if the minority contains most of that
+ * peer's observers. This does no harm: the consequences of a failure are committed by Raft groups,
+ * and the accused refutes when the link is back.
  *
  * <p>Not thread-safe. Holds one entry for each observed and each accused peer.
  */
@@ -44,7 +59,10 @@ public final class FailureDetector {
     /** The mesh consists of the peers in {@code rings}, this one included. */
     record PeersChanged(long nowNanos, ObserverRings rings) implements Input {}
 
-    /** A peer of the mesh is known to have started the given life (a run of its process) or a later one. */
+    /**
+     * A peer of the mesh is known to have started the given life (a run of its process) or a later
+     * one.
+     */
     record PeerKnown(long nowNanos, PeerId peer, long life) implements Input {}
 
     record Received(long nowNanos, Heartbeat message) implements Input {}
@@ -57,7 +75,9 @@ public final class FailureDetector {
   public sealed interface Effect {
     record Send(PeerId to, Heartbeat message) implements Effect {}
 
-    /** The peer is up: it was seen for the first time, has restarted, or has refuted an accusation. */
+    /**
+     * The peer is up: it was seen for the first time, has restarted, or has refuted an accusation.
+     */
     record PeerAlive(PeerId peer, Incarnation incarnation) implements Effect {}
 
     /** The peer was silent for the time-out, as {@code by} observed. */
@@ -76,7 +96,7 @@ public final class FailureDetector {
     record SuspicionRefuted(Incarnation accused, PeerId by) implements Effect {}
 
     /** This peer was declared failed in its present life, and has refuted it. */
-    record Condemned(Incarnation accused, PeerId by) implements Effect {}
+    record FailureRefuted(Incarnation accused, PeerId by) implements Effect {}
 
     /**
      * {@code by} has accused a peer, which has refuted the accusation.
@@ -162,20 +182,27 @@ public final class FailureDetector {
     return live;
   }
 
-  /** Returns, for each peer, the peers that it does not hear; empty unless all peers observe each other. */
+  /**
+   * Returns, for each peer, the peers that it does not hear; empty unless all peers observe each
+   * other.
+   */
   public Map<PeerId, Set<PeerId>> unheard() {
     return links.unheard();
   }
 
-  /** Returns the peers that report themselves as writable; empty unless all peers observe each other. */
+  /**
+   * Returns the peers that report themselves as writable; empty unless all peers observe each
+   * other.
+   */
   public Set<PeerId> writable() {
     return links.writable();
   }
 
   /**
    * Returns whether a majority has answered this peer since its last pause. Messages that were sent
-   * during the pause do not count, because the others may have given up on this peer meanwhile. In a mesh that is too large for all peers to observe each other, this peer must also hear a majority of the peers that it
-   * observes.
+   * during the pause do not count, because the others may have given up on this peer meanwhile. In
+   * a mesh that is too large for all peers to observe each other, this peer must also hear a
+   * majority of the peers that it observes.
    */
   public boolean isInTouch(long nowNanos) {
     int all = 1 + observed.ids().size();
@@ -237,7 +264,10 @@ public final class FailureDetector {
     intervalStartNanos = now;
   }
 
-  /** Checks one observed peer: suspects it if it is silent, pings it if a ping is due, and asks the other observers if it is a suspect. */
+  /**
+   * Checks one observed peer: suspects it if it is silent, pings it if a ping is due, and asks the
+   * other observers if it is a suspect.
+   */
   private void check(PeerId id, ObservedPeer peer, boolean pingNow, long now) {
     Optional<HealthUpdate> known = broadcasts.latest(id);
     boolean isSilent = known.isPresent() && quorum.isSilent(peer, now);

@@ -11,7 +11,8 @@ import java.util.TreeSet;
 
 /**
  * The vote on a suspect: it has failed when a majority of its observers finds it silent. Observers
- * that have failed themselves do not count. If all peers observe each other, the suspect is included in the number of voters, so a majority of all live peers must agree.
+ * that have failed themselves do not count. If all peers observe each other, the suspect is
+ * included in the number of voters, so a majority of all live peers must agree.
  *
  * <p>A vote counts for one time-out, and only for the incarnation that is suspected now.
  */
@@ -61,7 +62,8 @@ final class FailureQuorum {
   }
 
   /**
-   * Answers the question of another observer. Returns empty if this peer does not observe the suspect, or has not heard of the suspect's {@link Incarnation#life} in the question.
+   * Answers the question of another observer. Returns empty if this peer does not observe the
+   * suspect, or has not heard of the suspect's {@link Incarnation#life} in the question.
    */
   Optional<Effect> answer(Heartbeat.AskConfirmation question, long nowNanos) {
     PeerId suspect = question.suspect();

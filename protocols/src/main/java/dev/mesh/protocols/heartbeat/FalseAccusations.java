@@ -13,15 +13,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Finds peers that accuse others falsely. An accusation is false if the accused refutes it without having restarted.
+ * Finds peers that accuse others falsely. An accusation is false if the accused refutes it without
+ * having restarted.
  *
  * <ul>
  *   <li><b>Which accusations count</b>: those that this peer has received from the accuser itself,
  *       because any peer could claim that another one made them. This peer must also observe the
  *       accuser; otherwise it would see only the accuser's bad behaviour and never the good.
  *   <li><b>How often</b>: false accusations of the same peer count once, until {@link #MEMORY}
- *       time-outs have passed without another such accusation. A bad link makes an honest observer repeat them.
- *   <li><b>Accusing most</b>: if a peer has falsely accused most of the peers that it observes, the accuser itself is at fault, and each accusation counts.
+ *       time-outs have passed without another such accusation. A bad link makes an honest observer
+ *       repeat them.
+ *   <li><b>Accusing most</b>: if a peer has falsely accused most of the peers that it observes, the
+ *       accuser itself is at fault, and each accusation counts.
  * </ul>
  *
  * <p>Remembers at most {@value #MAX_ACCUSED} accused peers for each accuser. Times are nanoseconds
@@ -135,7 +138,9 @@ final class FalseAccusations {
   }
 
   /**
-   * Returns whether a peer has falsely accused most of its subjects (the peers that it observes). Returns false if there is only one subject, because either the accuser or the subject may be at fault.
+   * Returns whether a peer has falsely accused most of its subjects (the peers that it observes).
+   * Returns false if there is only one subject, because either the accuser or the subject may be at
+   * fault.
    */
   private boolean isMost(Collection<Accusation> ofAccuser, int subjects, long nowNanos) {
     long proven = ofAccuser.stream().filter(it -> it.wasFalseSince(nowNanos - memoryNanos)).count();

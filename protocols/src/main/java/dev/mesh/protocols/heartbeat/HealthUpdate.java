@@ -5,9 +5,9 @@ import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 
 /**
  * A statement about the health of a peer (SWIM, Das et al. 2002, §4.2). Of two updates on one peer,
- * the one with the higher incarnation wins. If the incarnations are equal, the update with the worse health wins. So updates
- * may arrive in any order and more than once, and all peers reach the same result. Only the accused
- * itself can raise its incarnation and so override an accusation.
+ * the one with the higher incarnation wins. If the incarnations are equal, the update with the
+ * worse health wins. So updates may arrive in any order and more than once, and all peers reach the
+ * same result. Only the accused itself can raise its incarnation and so override an accusation.
  *
  * @param by the source of the update: the peer itself if it is up, otherwise its accuser
  */

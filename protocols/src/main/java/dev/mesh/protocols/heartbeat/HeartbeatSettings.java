@@ -10,7 +10,8 @@ import java.time.Duration;
  */
 public record HeartbeatSettings(Duration interval, Duration timeout) {
   /**
-   * How many peers observe each peer. In a mesh of up to {@code OBSERVERS + 1} peers, all peers observe each other.
+   * How many peers observe each peer. In a mesh of up to {@code OBSERVERS + 1} peers, all peers
+   * observe each other.
    */
   public static final int OBSERVERS = 9;
 
@@ -44,7 +45,8 @@ public record HeartbeatSettings(Duration interval, Duration timeout) {
 
   /**
    * Returns how long it can take until all peers have noticed the same failure and have told each
-   * other. Two peers may have last heard the failed peer up to two intervals apart, because a message may have been lost.
+   * other. Two peers may have last heard the failed peer up to two intervals apart, because a
+   * message may have been lost.
    */
   public Duration agreement() {
     return interval.plus(tick()).multipliedBy(2);

@@ -36,7 +36,9 @@ final class LinkStateTable {
     this.life = life;
   }
 
-  /** Forgets all peers that are not in {@code newRings}. In a large mesh, clears the whole table. */
+  /**
+   * Forgets all peers that are not in {@code newRings}. In a large mesh, clears the whole table.
+   */
   void updatePeers(ObserverRings newRings, int newRetransmissions) {
     rings = newRings.isFullMesh() ? newRings : ObserverRings.NONE;
     retransmissions = newRetransmissions;

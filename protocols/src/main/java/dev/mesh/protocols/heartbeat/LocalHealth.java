@@ -2,9 +2,9 @@ package dev.mesh.protocols.heartbeat;
 
 /**
  * How far a detector distrusts itself: the local health multiplier of Lifeguard (Dadgar et al.
- * 2017, §IV.A). The score rises when most exchanges (a ping and its answer) fail, when this peer's tick was late, and when it had
- * to refute an accusation. It falls when most exchanges succeed. The detector waits for score + 1
- * time-outs before it suspects a peer.
+ * 2017, §IV.A). The score rises when most exchanges (a ping and its answer) fail, when this peer's
+ * tick was late, and when it had to refute an accusation. It falls when most exchanges succeed. The
+ * detector waits for score + 1 time-outs before it suspects a peer.
  *
  * <p>In Lifeguard, a peer has one exchange in an interval, and each changes the score. Here, a peer
  * has several, so the majority decides: one failed peer says nothing about the detector.

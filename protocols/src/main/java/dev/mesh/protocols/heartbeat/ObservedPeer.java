@@ -45,7 +45,8 @@ final class ObservedPeer {
   }
 
   /**
-   * Treats the link as cut until the next message arrives. Used when the peer or its observer has just started.
+   * Treats the link as cut until the next message arrives. Used when the peer or its observer has
+   * just started.
    */
   void awaitFirstMessage() {
     messageAt = Long.MIN_VALUE / 2;

@@ -9,7 +9,7 @@ final class OwnIncarnation {
   private Incarnation current;
 
   /** The highest incarnation of this peer that was declared failed, as far as it knows. */
-  private Optional<Incarnation> condemned = Optional.empty();
+  private Optional<Incarnation> declaredFailed = Optional.empty();
 
   OwnIncarnation(long life) {
     current = Incarnation.first(life);
@@ -19,7 +19,10 @@ final class OwnIncarnation {
     return current;
   }
 
-  /** Returns whether the update accuses this peer in its present life (the current run of its process). */
+  /**
+   * Returns whether the update accuses this peer in its present life (the current run of its
+   * process).
+   */
   boolean isAccusedBy(HealthUpdate update) {
     return update.health() != Health.UP && update.incarnation().life() == current.life();
   }
@@ -34,11 +37,13 @@ final class OwnIncarnation {
   }
 
   /**
-   * Returns what the detector declares after an accusation. When this peer first learns that it was declared failed, the result is {@code Condemned}, even if the peer has already refuted the suspicion.
+   * Returns what the detector declares after an accusation. When this peer first learns that it was
+   * declared failed, the result is {@code FailureRefuted}, even if the peer has already refuted the
+   * suspicion.
    */
   Optional<Effect> effectOf(HealthUpdate accusation, boolean isRefutedNow) {
     if (isFirstNewsOfFailure(accusation)) {
-      return Optional.of(new Effect.Condemned(accusation.incarnation(), accusation.by()));
+      return Optional.of(new Effect.FailureRefuted(accusation.incarnation(), accusation.by()));
     }
     return isRefutedNow
         ? Optional.of(new Effect.SuspicionRefuted(accusation.incarnation(), accusation.by()))
@@ -49,9 +54,9 @@ final class OwnIncarnation {
     Incarnation accused = accusation.incarnation();
     boolean isFirst =
         accusation.health() == Health.FAILED
-            && condemned.filter(known -> known.compareTo(accused) >= 0).isEmpty();
+            && declaredFailed.filter(known -> known.compareTo(accused) >= 0).isEmpty();
     if (isFirst) {
-      condemned = Optional.of(accused);
+      declaredFailed = Optional.of(accused);
     }
     return isFirst;
   }

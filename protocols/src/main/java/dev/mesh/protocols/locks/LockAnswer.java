@@ -18,8 +18,11 @@ public record LockAnswer(Outcome outcome, long token, String why) {
     GRANTED,
     /** The request waits in line. */
     WAITING,
-    /** The request is neither granted nor waiting: others hold the lock, or the request was withdrawn. */
-    HELD,
+    /**
+     * The request is neither granted nor waiting: others hold the lock, or the request was
+     * withdrawn.
+     */
+    NOT_GRANTED,
     /** There is no such session: it has ended, and what it held is released. */
     NO_SESSION,
     REFUSED,
@@ -29,7 +32,7 @@ public record LockAnswer(Outcome outcome, long token, String why) {
 
   static final LockAnswer DONE = of(Outcome.DONE);
   static final LockAnswer WAITING = of(Outcome.WAITING);
-  static final LockAnswer HELD = of(Outcome.HELD);
+  static final LockAnswer NOT_GRANTED = of(Outcome.NOT_GRANTED);
   static final LockAnswer NO_SESSION = of(Outcome.NO_SESSION);
 
   private static LockAnswer of(Outcome outcome) {

@@ -6,7 +6,8 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * A change of the {@link LockTable}. Every command can be repeated safely, so a caller can retry when the outcome is unknown.
+ * A change of the {@link LockTable}. Every command can be repeated safely, so a caller can retry
+ * when the outcome is unknown.
  */
 public sealed interface LockCommand {
   /** Returns the id of the session that the command is about. */

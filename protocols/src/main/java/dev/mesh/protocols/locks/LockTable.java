@@ -41,7 +41,8 @@ public final class LockTable {
     final Set<String> locks = new TreeSet<>();
 
     /**
-     * The latest requests that have ended, oldest first. A duplicate may arrive after the request has ended, and must not get the lock again: nobody would release it.
+     * The latest requests that have ended, oldest first. A duplicate may arrive after the request
+     * has ended, and must not get the lock again: nobody would release it.
      */
     final Deque<Long> ended = new ArrayDeque<>(0);
 
@@ -88,7 +89,7 @@ public final class LockTable {
       LockAnswer answer = find(it.session(), it.lock(), it.request(), it.joins());
       if (answer.outcome() != Outcome.GRANTED) {
         cancel(it.session(), it.lock(), it.request());
-        return LockAnswer.HELD;
+        return LockAnswer.NOT_GRANTED;
       }
       return answer;
     } else if (command instanceof LockCommand.Cancel it) {
@@ -160,7 +161,7 @@ public final class LockTable {
     Optional<Claim> known = lock.find(command.session(), command.request(), command.joins());
     boolean hasEnded = session.ended.contains(command.request());
     if (known.isEmpty() && hasEnded) {
-      return LockAnswer.HELD;
+      return LockAnswer.NOT_GRANTED;
     } else if (lock.all != permits.all()) {
       return LockAnswer.refused(
           "lock '%s' is in use with %d permits, not %d"
@@ -182,7 +183,7 @@ public final class LockTable {
     } else if (lock.canGrant(permits.wanted())) {
       return add(command, session, lock, ++lastToken);
     }
-    return command.waits() ? add(command, session, lock, 0) : LockAnswer.HELD;
+    return command.waits() ? add(command, session, lock, 0) : LockAnswer.NOT_GRANTED;
   }
 
   /** Adds a claim, which waits if it has no token. */
@@ -216,7 +217,7 @@ public final class LockTable {
     return Optional.ofNullable(locks.get(lock))
         .flatMap(known -> known.find(session, request, joins))
         .map(Claim::answer)
-        .orElse(LockAnswer.HELD);
+        .orElse(LockAnswer.NOT_GRANTED);
   }
 
   public Optional<SessionState> session(String id) {

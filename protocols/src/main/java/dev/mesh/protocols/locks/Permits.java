@@ -1,7 +1,8 @@
 package dev.mesh.protocols.locks;
 
 /**
- * The share of a lock that a client asks for. An exclusive lock takes all permits, while a shared lock or a semaphore takes one permit.
+ * The share of a lock that a client asks for. An exclusive lock takes all permits, while a shared
+ * lock or a semaphore takes one permit.
  *
  * @param all the number of permits that the lock has; the same for all of its clients
  */

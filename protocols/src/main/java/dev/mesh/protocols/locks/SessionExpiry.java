@@ -9,9 +9,9 @@ import java.util.Optional;
 
 /**
  * Finds the sessions that were not renewed in time. Every peer with a replica of the {@link
- * LockTable} tracks the renewals, but only the group's leader ends sessions. A new leader may have seen a
- * renewal later than the old leader did, but never before the session's owner sent the renewal, so
- * no session ends too soon. Thread-safe. Times are milliseconds of a monotonic clock.
+ * LockTable} tracks the renewals, but only the group's leader ends sessions. A new leader may have
+ * seen a renewal later than the old leader did, but never before the session's owner sent the
+ * renewal, so no session ends too soon. Thread-safe. Times are milliseconds of a monotonic clock.
  */
 public final class SessionExpiry {
   /** The usual time between two calls of {@link #overdue}. */
@@ -53,7 +53,8 @@ public final class SessionExpiry {
 
   /**
    * Returns the commands that end the overdue sessions. A late call means that this process has
-   * paused or has just begun to lead, and may not have seen the latest renewals. Each session is then extended by the missed time, up to its full time-out.
+   * paused or has just begun to lead, and may not have seen the latest renewals. Each session is
+   * then extended by the missed time, up to its full time-out.
    */
   public synchronized List<LockCommand> overdue(long now) {
     long lateMillis = checkedAt.map(last -> now - last - INTERVAL_MILLIS).orElse(Long.MAX_VALUE);

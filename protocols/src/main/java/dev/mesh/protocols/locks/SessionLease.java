@@ -2,17 +2,20 @@ package dev.mesh.protocols.locks;
 
 /**
  * Tells the owner of a session whether the session is guaranteed to be alive. The mesh ends a
- * session when it has received no renewal for the time-out. The lease starts when the owner sent the last acknowledged renewal. It lasts only nine tenths of the time-out, because clocks do not run at the same speed. So no other client can get the owner's locks while
- * {@link #isValid}. Thread-safe.
+ * session when it has received no renewal for the time-out. The lease starts when the owner sent
+ * the last acknowledged renewal. It lasts only nine tenths of the time-out, because clocks do not
+ * run at the same speed. So no other client can get the owner's locks while {@link #isValid}.
+ * Thread-safe.
  */
 public final class SessionLease {
   /** The time-out divided by this number is the safety margin for clock drift. */
-  private static final int MARGIN = 10;
+  private static final int MARGIN_DIVISOR = 10;
 
   private static final int RENEWALS = 6;
 
   /**
-   * A reading of both the monotonic clock and the wall clock. While the machine sleeps, only the wall clock advances.
+   * A reading of both the monotonic clock and the wall clock. While the machine sleeps, only the
+   * wall clock advances.
    */
   public record Moment(long monotonicMillis, long wallMillis) {
     long millisUntil(Moment later) {
@@ -27,7 +30,7 @@ public final class SessionLease {
    * @param openedAt when the request for the session was sent
    */
   public SessionLease(long timeoutMillis, Moment openedAt) {
-    this.trustedMillis = timeoutMillis - timeoutMillis / MARGIN;
+    this.trustedMillis = timeoutMillis - timeoutMillis / MARGIN_DIVISOR;
     this.renewedAt = openedAt;
   }
 

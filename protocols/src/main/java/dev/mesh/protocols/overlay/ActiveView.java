@@ -73,7 +73,8 @@ final class ActiveView {
   }
 
   /**
-   * Returns whether position {@code other} is adjacent to this peer on the ring: in at least one direction, no neighbour lies between them.
+   * Returns whether position {@code other} is adjacent to this peer on the ring: in at least one
+   * direction, no neighbour lies between them.
    */
   boolean isNextTo(long other) {
     return isNextAhead(other) || isNextBehind(other);

@@ -5,7 +5,8 @@ import dev.mesh.protocols.PeerId;
 /**
  * A peer that may become a neighbour.
  *
- * @param incarnation grows with each start of the peer; data about a later incarnation replaces data about an earlier one
+ * @param incarnation grows with each start of the peer; data about a later incarnation replaces
+ *     data about an earlier one
  * @param address {@code host:port} of its remoting
  */
 public record Candidate(PeerId peer, long incarnation, String address, String zone) {}

@@ -39,7 +39,10 @@ import java.util.Set;
  * <p>Used by one thread at a time. Its memory and the messages of a round are bounded.
  */
 public final class Overlay {
-  /** A peer that declined is not asked again for at least this many rounds, and at most twice as many. */
+  /**
+   * A peer that declined is not asked again for at least this many rounds, and at most twice as
+   * many.
+   */
   private static final int BACKOFF_ROUNDS = 3;
 
   /** The inputs of the overlay. */
@@ -203,9 +206,9 @@ public final class Overlay {
   }
 
   /**
-   * Exchanges sightings (recently seen peers), alternately with a random peer and with a ring neighbour. The random exchange mixes
-   * the candidates of all peers. The exchange with the neighbour helps both peers to find their
-   * places on the ring.
+   * Exchanges sightings (recently seen peers), alternately with a random peer and with a ring
+   * neighbour. The random exchange mixes the candidates of all peers. The exchange with the
+   * neighbour helps both peers to find their places on the ring.
    */
   private void startShuffle() {
     Optional<Candidate> far = candidates.sample(it -> true);

@@ -120,7 +120,9 @@ final class PassiveView {
     entries.remove(peer);
   }
 
-  /** Keeps the peer from being asked to become a neighbour during the next {@code rounds} rounds. */
+  /**
+   * Keeps the peer from being asked to become a neighbour during the next {@code rounds} rounds.
+   */
   void backOff(PeerId peer, int rounds) {
     Entry entry = entries.get(peer);
     if (entry != null) {

@@ -14,7 +14,8 @@ final class Sightings {
 
   /**
    * Returns at most {@code count} sightings of peers other than the receiver. Half of them are the
-   * nearest to the receiver on the ring, so that the receiver finds its ring neighbours. The others are random.
+   * nearest to the receiver on the ring, so that the receiver finds its ring neighbours. The others
+   * are random.
    */
   static List<Sighting> select(
       List<Sighting> all, PeerId receiver, int count, RandomSource random) {

@@ -21,12 +21,13 @@ import java.util.TreeSet;
  *       of its two ends is on the majority side and the other is not. A peer that returns does not
  *       take the place of one that already writes.
  *   <li><b>Writes</b> ({@code nextVerdict}): a peer on the majority side may write at once. Any
- *       other peer turns read-only after {@code readOnlyAfterMillis}, or at once if its process was paused. A
- *       peer that is not registered yet is treated as part of the majority side if it hears all peers on that side.
+ *       other peer turns read-only after {@code readOnlyAfterMillis}, or at once if its process was
+ *       paused. A peer that is not registered yet is treated as part of the majority side if it
+ *       hears all peers on that side.
  *   <li><b>Removal</b> ({@code membersToRemove}): the majority side removes a cluster member at
- *       once if nobody on that side hears the member. Other lost members are removed once nothing has changed for
- *       {@code agreementMillis}. Minorities and equal halves remove nobody, so two sides can never
- *       remove each other.
+ *       once if nobody on that side hears the member. Other lost members are removed once nothing
+ *       has changed for {@code agreementMillis}. Minorities and equal halves remove nobody, so two
+ *       sides can never remove each other.
  * </ul>
  *
  * <p>Heartbeats alone decide who may write. The failure detector of Pekko's cluster only counts for
@@ -243,7 +244,8 @@ public final class PartitionJudge {
 
   /**
    * Returns whether a peer that has left the majority side may write a little longer, because the
-   * partition may heal in time. A peer whose process was paused gets no such grace period, because the others may have continued without it.
+   * partition may heal in time. A peer whose process was paused gets no such grace period, because
+   * the others may have continued without it.
    */
   private boolean mayStillWrite() {
     return latest.connectivity().inTouch()

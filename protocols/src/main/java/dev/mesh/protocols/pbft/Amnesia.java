@@ -10,17 +10,24 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Finds out when a replica that has lost its disk may vote again. Until then, the replica counts as one of the f faulty replicas. The method follows the estimation protocol of Castro and Liskov (2002).
+ * Finds out when a replica that has lost its disk may vote again. Until then, the replica counts as
+ * one of the f faulty replicas. The method follows the estimation protocol of Castro and Liskov
+ * (2002).
  *
- * <p>The replica asks the others for their stable checkpoint and their wanted view. Before the loss, 2f other replicas had voted for its stable checkpoint, and 2f other replicas had wanted its view. Any 2f + 1 other replicas include a correct replica from each of these two sets. So their answers give two bounds:
+ * <p>The replica asks the others for their stable checkpoint and their wanted view. Before the
+ * loss, 2f other replicas had voted for its stable checkpoint, and 2f other replicas had wanted its
+ * view. Any 2f + 1 other replicas include a correct replica from each of these two sets. So their
+ * answers give two bounds:
  *
  * <ul>
- *   <li>The former checkpoint was at most one window (the distance between the watermarks) above the highest checkpoint in the answers,
- *       and the former votes were at most one more window above that.
+ *   <li>The former checkpoint was at most one window (the distance between the watermarks) above
+ *       the highest checkpoint in the answers, and the former votes were at most one more window
+ *       above that.
  *   <li>The former view was at most the highest wanted view in the answers.
  * </ul>
  *
- * <p>The lowest 2f + 1 answers count, so a liar cannot keep the replica from voting by reporting high numbers.
+ * <p>The lowest 2f + 1 answers count, so a liar cannot keep the replica from voting by reporting
+ * high numbers.
  */
 final class Amnesia {
   private final PbftState state;
@@ -46,13 +53,18 @@ final class Amnesia {
     return formerHighWatermark().filter(it -> state.lowWatermark() >= it).isPresent();
   }
 
-  /** Returns whether the current view is at least as high as the view of any VIEW-CHANGE that this replica sent before the loss. A VIEW-CHANGE is a promise not to vote in earlier views. */
+  /**
+   * Returns whether the current view is at least as high as the view of any VIEW-CHANGE that this
+   * replica sent before the loss. A VIEW-CHANGE is a promise not to vote in earlier views.
+   */
   boolean hasReachedFormerView() {
     return bound(RecoveryAnswer::wantedView).filter(it -> state.view >= it).isPresent();
   }
 
   /**
-   * Returns whether the group counts as created after the disk was lost: all other replicas report that they have committed nothing, and more than f replicas are recovering from a lost disk. Without this exception, such a group would never have enough voters to start.
+   * Returns whether the group counts as created after the disk was lost: all other replicas report
+   * that they have committed nothing, and more than f replicas are recovering from a lost disk.
+   * Without this exception, such a group would never have enough voters to start.
    */
   boolean isNewGroup(Collection<StatusReport> others) {
     return others.size() == state.others.size()

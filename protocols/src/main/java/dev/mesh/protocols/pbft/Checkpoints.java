@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Takes checkpoints, finds the stable ones, moves the watermarks and discards old log entries (§4.3).
+ * Takes checkpoints, finds the stable ones, moves the watermarks and discards old log entries
+ * (§4.3).
  */
 final class Checkpoints {
   /**
@@ -49,7 +50,8 @@ final class Checkpoints {
   }
 
   /**
-   * Takes a checkpoint if one is due. The vote is sent only when the state is on disk, so that other replicas can fetch the state.
+   * Takes a checkpoint if one is due. The vote is sent only when the state is on disk, so that
+   * other replicas can fetch the state.
    */
   void onExecuted() {
     if (state.executed % state.limits.checkpointInterval() == 0) {
@@ -127,7 +129,10 @@ final class Checkpoints {
     }
   }
 
-  /** Moves the watermarks up to a stable checkpoint, and fetches the checkpoint's state if this replica lacks it. */
+  /**
+   * Moves the watermarks up to a stable checkpoint, and fetches the checkpoint's state if this
+   * replica lacks it.
+   */
   void adopt(Certificate stable) {
     long sequence = stable.sequence();
     if (sequence <= state.lowWatermark()) {

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Executes each request once, and keeps the last reply of each {@link Lane}. The replies are part of the
- * snapshot, so a replica that has fetched its state also knows which requests were executed.
+ * Executes each request once, and keeps the last reply of each {@link Lane}. The replies are part
+ * of the snapshot, so a replica that has fetched its state also knows which requests were executed.
  */
 public final class ClientTable implements OrderedService {
   /** A deterministic state machine. */

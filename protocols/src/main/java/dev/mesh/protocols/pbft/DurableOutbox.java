@@ -8,7 +8,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Collects effects, and holds each message back until all earlier writes are on disk. So a restarted replica never contradicts a message that it has sent.
+ * Collects effects, and holds each message back until all earlier writes are on disk. So a
+ * restarted replica never contradicts a message that it has sent.
  */
 final class DurableOutbox {
   /** While the disk hangs, further messages are dropped. Retransmission makes up for them. */

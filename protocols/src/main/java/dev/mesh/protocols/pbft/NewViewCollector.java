@@ -44,8 +44,8 @@ final class NewViewCollector {
   }
 
   /**
-   * Returns 2f + 1 complete VIEW-CHANGEs for the current view, or empty if there are fewer. Asks for
-   * missing batches.
+   * Returns 2f + 1 complete VIEW-CHANGEs for the current view, or empty if there are fewer. Asks
+   * for missing batches.
    */
   Optional<List<ViewChange>> quorum() {
     List<ViewChange> complete = new ArrayList<>();

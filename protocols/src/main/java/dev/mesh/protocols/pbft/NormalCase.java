@@ -16,7 +16,8 @@ final class NormalCase {
   static final int PIPELINE = 4;
 
   /**
-   * Each batch costs signatures and syncs. So while a batch is uncommitted, the next batch is proposed only when this many requests are waiting.
+   * Each batch costs signatures and syncs. So while a batch is uncommitted, the next batch is
+   * proposed only when this many requests are waiting.
    */
   static final int MIN_PIPELINED_REQUESTS = 32;
 
@@ -29,7 +30,8 @@ final class NormalCase {
   /**
    * Proposes the waiting requests, if this replica is the primary.
    *
-   * @param fillUpTo the sequence number up to which null requests (empty batches) are proposed if no requests are waiting
+   * @param fillUpTo the sequence number up to which null requests (empty batches) are proposed if
+   *     no requests are waiting
    */
   void proposeWaiting(long fillUpTo) {
     if (!state.isPrimary() || !state.isActive || !state.mayVote) {
@@ -58,7 +60,8 @@ final class NormalCase {
   }
 
   /**
-   * Accepts the first PRE-PREPARE for a sequence number in the current view, unless the NEW-VIEW prescribes a different batch.
+   * Accepts the first PRE-PREPARE for a sequence number in the current view, unless the NEW-VIEW
+   * prescribes a different batch.
    */
   void onPrePrepare(PrePrepare prePrepare) {
     Vote vote = prePrepare.vote();
@@ -94,7 +97,8 @@ final class NormalCase {
   }
 
   /**
-   * Sends the accepted PRE-PREPARE to a replica that votes for another batch. That replica then has two conflicting PRE-PREPAREs, which prove that the primary is faulty.
+   * Sends the accepted PRE-PREPARE to a replica that votes for another batch. That replica then has
+   * two conflicting PRE-PREPAREs, which prove that the primary is faulty.
    */
   private void exposePrimary(Slot slot, SignedVote other) {
     slot.accepted
@@ -158,7 +162,8 @@ final class NormalCase {
   }
 
   /**
-   * Votes once in each phase. The vote is sent, and counted locally, only when the PRE-PREPARE or prepared certificate that justifies it is on disk.
+   * Votes once in each phase. The vote is sent, and counted locally, only when the PRE-PREPARE or
+   * prepared certificate that justifies it is on disk.
    */
   private void cast(Slot slot, Vote vote) {
     if (!slot.ownVotes.containsKey(vote.phase())) {

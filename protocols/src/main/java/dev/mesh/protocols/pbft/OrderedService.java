@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The receiver of committed batches. The service sees only the ordered requests, so another consensus protocol could use the same interface. Implementations are deterministic.
+ * The receiver of committed batches. The service sees only the ordered requests, so another
+ * consensus protocol could use the same interface. Implementations are deterministic.
  */
 public interface OrderedService {
   /** Executes the next batch, and returns the replies to the requests that were new. */

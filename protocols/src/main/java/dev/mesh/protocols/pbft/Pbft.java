@@ -39,7 +39,8 @@ import java.util.OptionalLong;
  *   <li>Checkpoints and watermarks: {@link Checkpoints}, with {@link StateTransfer}.
  *   <li>Timers and the change of the primary: {@link ViewChanges}. The batches that a new view must
  *       keep: {@link NewView#carriedOver}.
- *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. A lost disk: {@link Amnesia}.
+ *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. A lost disk: {@link
+ *       Amnesia}.
  *   <li>Lost messages, and replicas that lag: {@link Retransmission}.
  * </ul>
  */
@@ -48,7 +49,9 @@ public final class Pbft {
   public static final int TIMEOUT_TICKS = 10;
 
   /**
-   * Limits the null requests (empty batches) that advance the log to the checkpoint for which a recovering replica waits. The limit is needed because a faulty replica can pretend to be recovering.
+   * Limits the null requests (empty batches) that advance the log to the checkpoint for which a
+   * recovering replica waits. The limit is needed because a faulty replica can pretend to be
+   * recovering.
    */
   static final int NULL_REQUESTS_PER_TICK = 8;
 
@@ -81,7 +84,8 @@ public final class Pbft {
    * Starts from the records on disk, at the stable checkpoint. The later batches are committed
    * again by retransmission. Must be the first input.
    *
-   * @param lostDiskNonce a new random number if the replica may have voted before and then lost its disk; otherwise empty
+   * @param lostDiskNonce a new random number if the replica may have voted before and then lost its
+   *     disk; otherwise empty
    */
   public List<PbftEffect> start(Collection<DiskRecord> disk, OptionalLong lostDiskNonce) {
     lostDiskNonce.ifPresent(nonce -> amnesia = Optional.of(new Amnesia(state, nonce)));

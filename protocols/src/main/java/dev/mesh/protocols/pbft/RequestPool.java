@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The requests that wait for execution, at most one for each {@link Lane}. Each client has its own timer
- * and its own turn in a batch, so that no client's requests can hide or delay those of another.
+ * The requests that wait for execution, at most one for each {@link Lane}. Each client has its own
+ * timer and its own turn in a batch, so that no client's requests can hide or delay those of
+ * another.
  */
 final class RequestPool {
   private static final class Backlog {
@@ -31,7 +32,8 @@ final class RequestPool {
   }
 
   /**
-   * A client, and the participant from which its request came. A backup forwards only the oldest request of each client, for which its timer runs.
+   * A client, and the participant from which its request came. A backup forwards only the oldest
+   * request of each client, for which its timer runs.
    */
   private record Source(PeerId client, PeerId sender) {}
 
@@ -41,7 +43,8 @@ final class RequestPool {
   private final Set<Lane> unproposed = new HashSet<>();
 
   /**
-   * The order of proposing: the first source has the next turn. Lanes that have left {@link #unproposed} are skipped.
+   * The order of proposing: the first source has the next turn. Lanes that have left {@link
+   * #unproposed} are skipped.
    */
   private final Map<Source, Set<Lane>> turns = new LinkedHashMap<>();
 
@@ -66,8 +69,8 @@ final class RequestPool {
   }
 
   /**
-   * Notes that a request of a lane was executed. The client's timer starts again only if this lane has waited
-   * longest.
+   * Notes that a request of a lane was executed. The client's timer starts again only if this lane
+   * has waited longest.
    */
   void onExecuted(Lane lane, long number) {
     Backlog backlog = backlogs.get(lane.client());

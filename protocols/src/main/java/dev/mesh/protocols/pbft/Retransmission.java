@@ -14,10 +14,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Sends other replicas what they lack. The work that another replica can cause is bounded: in each tick, that replica gets an answer to one status report, and a limited number of chunks.
+ * Sends other replicas what they lack. The work that another replica can cause is bounded: in each
+ * tick, that replica gets an answer to one status report, and a limited number of chunks.
  */
 final class Retransmission {
-  /** The minimum age of a slot whose messages are sent again. The messages about a younger slot are probably still on their way. */
+  /**
+   * The minimum age of a slot whose messages are sent again. The messages about a younger slot are
+   * probably still on their way.
+   */
   private static final int MIN_AGE_TICKS = 2;
 
   private static final int SLOTS_PER_TICK = 64;

@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A replica's knowledge of one sequence number. For each replica and phase, it holds the vote with the latest view.
+ * A replica's knowledge of one sequence number. For each replica and phase, it holds the vote with
+ * the latest view.
  */
 final class Slot {
   Optional<PrePrepare> accepted = Optional.empty();
@@ -52,7 +53,8 @@ final class Slot {
   }
 
   /**
-   * Adds a vote, unless its signer has voted in this view or a later one. In that case, returns the signer's existing vote.
+   * Adds a vote, unless its signer has voted in this view or a later one. In that case, returns the
+   * signer's existing vote.
    */
   Optional<SignedVote> add(SignedVote signed) {
     Map<PeerId, SignedVote> bySigner =

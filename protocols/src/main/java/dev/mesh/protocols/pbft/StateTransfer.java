@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Fetches the state of the stable checkpoint. A different replica is asked at each tick, so a silent, slow or lying replica causes little delay. If a later checkpoint becomes stable meanwhile, the unchanged chunks are
- * not fetched again.
+ * Fetches the state of the stable checkpoint. A different replica is asked at each tick, so a
+ * silent, slow or lying replica causes little delay. If a later checkpoint becomes stable
+ * meanwhile, the unchanged chunks are not fetched again.
  */
 final class StateTransfer {
   private static final int PARALLEL_CHUNKS = 4;
@@ -57,7 +58,8 @@ final class StateTransfer {
   }
 
   /**
-   * Accepts a chunk if its digest belongs to the stable checkpoint. Returns the state once it is complete.
+   * Accepts a chunk if its digest belongs to the stable checkpoint. Returns the state once it is
+   * complete.
    */
   Optional<Bytes> onChunk(PeerId from, Chunk chunk) {
     if (!missing.remove(chunk.digest())) {

@@ -18,8 +18,9 @@ import java.util.Optional;
  * Replaces the primary (§4.4 and §4.5.2).
  *
  * <p>Unlike in the paper, a replica whose timer expires only says that it wants the next view, and
- * keeps voting. The replica leaves its view when 2f + 1 replicas want a later view. So a replica that times out alone still takes part in the group (Bravo, Chockler and Gotsman, Liveness and Latency of Byzantine
- * State-Machine Replication, 2022).
+ * keeps voting. The replica leaves its view when 2f + 1 replicas want a later view. So a replica
+ * that times out alone still takes part in the group (Bravo, Chockler and Gotsman, Liveness and
+ * Latency of Byzantine State-Machine Replication, 2022).
  */
 final class ViewChanges {
   private static final int MAX_DOUBLINGS = 8;
@@ -46,7 +47,9 @@ final class ViewChanges {
   }
 
   /**
-   * Advances the timer that measures the wait for the oldest request or for the NEW-VIEW. The time-out doubles with each view. The timer pauses during a state transfer, because the waiting requests may already be executed in the fetched state.
+   * Advances the timer that measures the wait for the oldest request or for the NEW-VIEW. The
+   * time-out doubles with each view. The timer pauses during a state transfer, because the waiting
+   * requests may already be executed in the fetched state.
    */
   void onTick() {
     int waitedTicks = 0;
@@ -187,7 +190,10 @@ final class ViewChanges {
     }
   }
 
-  /** Sends a replica what it needs to begin the current view: the NEW-VIEW, or this replica's VIEW-CHANGE if the receiver is the new primary. */
+  /**
+   * Sends a replica what it needs to begin the current view: the NEW-VIEW, or this replica's
+   * VIEW-CHANGE if the receiver is the new primary.
+   */
   void resendTo(PeerId replica) {
     if (newView.isPresent()) {
       state.outbox.send(replica, newView.get());

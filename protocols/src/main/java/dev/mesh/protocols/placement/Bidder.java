@@ -3,7 +3,10 @@ package dev.mesh.protocols.placement;
 import dev.mesh.protocols.PeerId;
 import java.util.Set;
 
-/** A peer that runs tasks, as described by its standing bid (its current offer to run tasks). Shares are from 0 to 1. */
+/**
+ * A peer that runs tasks, as described by its standing bid (its current offer to run tasks). Shares
+ * are from 0 to 1.
+ */
 public interface Bidder {
   PeerId peer();
 

@@ -69,7 +69,9 @@ final class AppendReceiver {
   }
 
   /**
-   * Rejects a message of an earlier term, so that its sender learns of the current term. The answer does not repeat the number of the heartbeat round. The sender may lead the current term by now, and could mistake the old number for a round of this term.
+   * Rejects a message of an earlier term, so that its sender learns of the current term. The answer
+   * does not repeat the number of the heartbeat round. The sender may lead the current term by now,
+   * and could mistake the old number for a round of this term.
    */
   void refuse(PeerId sender, Message.AppendEntries append) {
     state.outbox.send(sender, rejection(append, 0));
@@ -105,8 +107,8 @@ final class AppendReceiver {
 
   /**
    * Acknowledges entries once they are on disk. The answer to a heartbeat acknowledges only entries
-   * that are on disk already, so that answer is sent at once. Therefore reads and the leader's lease do not
-   * wait for a disk.
+   * that are on disk already, so that answer is sent at once. Therefore reads and the leader's
+   * lease do not wait for a disk.
    */
   private void accept(PeerId leader, Message.AppendEntries append, long matchIndex) {
     if (append.entries().isEmpty() && state.pendingWrites.isHardStateDurable()) {

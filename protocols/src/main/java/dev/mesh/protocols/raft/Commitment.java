@@ -42,8 +42,9 @@ final class Commitment {
   }
 
   /**
-   * Applies the leader's commit rule: an entry is committed when a majority of the voters has it on disk and the entry is from the leader's current term. All entries before it are then committed too (§5.4.2,
-   * Figure 8).
+   * Applies the leader's commit rule: an entry is committed when a majority of the voters has it on
+   * disk and the entry is from the leader's current term. All entries before it are then committed
+   * too (§5.4.2, Figure 8).
    *
    * @param onDisk for each voter, the last entry that it has on disk; this method sorts the array
    */

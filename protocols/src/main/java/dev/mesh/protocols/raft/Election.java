@@ -35,8 +35,8 @@ final class Election {
 
   /**
    * Starts the election timer after a start of the process. With lease reads, the replica waits as
-   * if it had just heard from a leader: it may really have heard from a leader just before a crash, and the leader's lease
-   * relies on this wait.
+   * if it had just heard from a leader: it may really have heard from a leader just before a crash,
+   * and the leader's lease relies on this wait.
    */
   void start() {
     if (state.settings.reads().fromLease()) {

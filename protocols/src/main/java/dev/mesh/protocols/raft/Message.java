@@ -51,8 +51,8 @@ public sealed interface Message {
   /**
    * Asks for a vote (RequestVote, §5.2, §5.4.1).
    *
-   * @param transfer whether the leader itself wants this election, so that the vote is granted although
-   *     the leader is alive (thesis §3.10, §4.2.3)
+   * @param transfer whether the leader itself wants this election, so that the vote is granted
+   *     although the leader is alive (thesis §3.10, §4.2.3)
    */
   record VoteRequest(long term, long lastIndex, long lastTerm, boolean transfer)
       implements Message {}

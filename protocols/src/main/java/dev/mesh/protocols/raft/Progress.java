@@ -28,7 +28,9 @@ final class Progress {
   }
 
   /**
-   * If more short heartbeats than this are unanswered, the leader sends a full heartbeat. One missing answer is normal, because an answer may be delayed to travel with the next heartbeat in the other direction.
+   * If more short heartbeats than this are unanswered, the leader sends a full heartbeat. One
+   * missing answer is normal, because an answer may be delayed to travel with the next heartbeat in
+   * the other direction.
    */
   private static final int MAX_SHORT_UNANSWERED = 1;
 
@@ -163,7 +165,8 @@ final class Progress {
   /**
    * Records that a full heartbeat was sent.
    *
-   * @param commitIndex the commit index that the follower learns from the heartbeat; at most the heartbeat's {@code prevIndex}
+   * @param commitIndex the commit index that the follower learns from the heartbeat; at most the
+   *     heartbeat's {@code prevIndex}
    */
   void sentHeartbeat(long round, long commitIndex) {
     heartbeatRound = round;

@@ -111,9 +111,10 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    *
    * @param maxPending the maximum number of reads that wait for an answer; further reads are
    *     refused
-   * @param fromLease whether a leader may answer reads without new heartbeats if it has just heard from a majority (thesis §6.4.1). Such reads are linearizable only while no two clocks of the
-   *     group drift apart by more than the margin within an election timeout. All members must have
-   *     the same value
+   * @param fromLease whether a leader may answer reads without new heartbeats if it has just heard
+   *     from a majority (thesis §6.4.1). Such reads are linearizable only while no two clocks of
+   *     the group drift apart by more than the margin within an election timeout. All members must
+   *     have the same value
    * @param leaseMarginMillis how much shorter a lease is than the minimum election timeout
    */
   public record Reads(int maxPending, boolean fromLease, long leaseMarginMillis) {

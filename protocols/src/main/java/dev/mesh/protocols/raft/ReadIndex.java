@@ -8,13 +8,15 @@ import java.util.Optional;
 
 /**
  * Linearizable reads without a log entry (thesis §6.4). The leader notes its commit index and
- * starts a round of heartbeats. Once a majority has answered, the leader knows that it had not been replaced, and answers the read. Reads that arrive during a round share the next round.
+ * starts a round of heartbeats. Once a majority has answered, the leader knows that it had not been
+ * replaced, and answers the read. Reads that arrive during a round share the next round.
  *
  * <p>With lease reads (thesis §6.4.1), an answered round also gives the leader a lease: the
  * majority elects nobody else until the minimum election timeout has passed since the round began
- * (thesis §4.2.3). The lease ends a safety margin before that time. While the lease lasts, the leader answers reads at once. Each read carries the time of the host's clock. A lease starts at the last clock reading before its round, so it
- * never ends too late. A leader that asks another peer to campaign (thesis §3.10) has no lease for
- * the rest of its term.
+ * (thesis §4.2.3). The lease ends a safety margin before that time. While the lease lasts, the
+ * leader answers reads at once. Each read carries the time of the host's clock. A lease starts at
+ * the last clock reading before its round, so it never ends too late. A leader that asks another
+ * peer to campaign (thesis §3.10) has no lease for the rest of its term.
  */
 final class ReadIndex {
   private final RaftState state;

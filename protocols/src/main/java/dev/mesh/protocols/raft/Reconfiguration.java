@@ -18,8 +18,8 @@ import java.util.TreeMap;
  *       with every majority after it.
  *   <li>A change starts only when the previous one is committed.
  *   <li>A change starts only when an entry of the leader's own term is committed. Otherwise two
- *       leaders could change the same old membership into two memberships whose majorities share no voter (Ongaro, "bug in
- *       single-server membership changes", raft-dev 2015).
+ *       leaders could change the same old membership into two memberships whose majorities share no
+ *       voter (Ongaro, "bug in single-server membership changes", raft-dev 2015).
  *   <li>Only a learner that has caught up becomes a voter.
  * </ul>
  *

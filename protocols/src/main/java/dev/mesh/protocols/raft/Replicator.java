@@ -71,7 +71,10 @@ final class Replicator {
     progress.sent(last, bytes);
   }
 
-  /** Sends a full heartbeat. If the follower needs a snapshot, the heartbeat's {@code prevIndex} is 0. */
+  /**
+   * Sends a full heartbeat. If the follower needs a snapshot, the heartbeat's {@code prevIndex} is
+   * 0.
+   */
   private void sendHeartbeat(PeerId peer, Progress progress, long round) {
     long prevIndex = progress.next() - 1;
     if (state.log.knows(prevIndex)) {

@@ -70,10 +70,10 @@ final class SnapshotSender {
 
   /** Reads and sends the chunk again if it was not answered for an election timeout. */
   void heartbeat() {
-    long patience =
+    long maxUnanswered =
         state.settings.timing().electionTimeoutMinMillis()
             / state.settings.timing().heartbeatMillis();
-    if (!reading && ++heartbeatsUnanswered > patience) {
+    if (!reading && ++heartbeatsUnanswered > maxUnanswered) {
       read();
     }
   }

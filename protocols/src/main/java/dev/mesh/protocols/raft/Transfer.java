@@ -93,7 +93,8 @@ final class Transfer {
 
   /**
    * Returns the held proposals if the transfer has ended, and forgets them. Refuses them if this
-   * replica leads again, in a later term: the proposals may be based on outdated state from the earlier term.
+   * replica leads again, in a later term: the proposals may be based on outdated state from the
+   * earlier term.
    */
   List<Input.Propose> takeReleased() {
     if (underWay.isPresent() || held.isEmpty()) {

@@ -17,20 +17,20 @@ import java.util.TreeMap;
  * <ul>
  *   <li>A peer's opinion of itself never counts.
  *   <li>Of the opinions about a peer, the weighted median counts. The weight of an opinion is this
- *       peer's own score of the witness (the peer that holds the opinion). So liars with less than half of the weight cannot move the
- *       result out of the range of the honest opinions.
- *   <li>The total weight of all opinions about a peer is limited to the weight of {@value #MAX_HEARSAY} events,
- *       so that this peer's own experience prevails in the end.
+ *       peer's own score of the reporter (the peer that holds the opinion). So liars with less than
+ *       half of the weight cannot move the result out of the range of the honest opinions.
+ *   <li>The total weight of all opinions about a peer is limited to the weight of {@value
+ *       #MAX_HEARSAY} events, so that this peer's own experience prevails in the end.
  * </ul>
  *
  * <p>Used by one thread at a time. Holds experience about {@value #MAX_SUBJECTS} peers at most, and
- * as many witnesses with {@value #MAX_OPINIONS} opinions each. Times are milliseconds of a
+ * as many reporters with {@value #MAX_OPINIONS} opinions each. Times are milliseconds of a
  * monotonic clock.
  */
 public final class Reputation {
   public static final int MAX_SUBJECTS = 1024;
 
-  /** The maximum number of opinions that are kept for a witness. */
+  /** The maximum number of opinions that are kept for a reporter. */
   public static final int MAX_OPINIONS = 64;
 
   /** The largest weight of all opinions about a peer, in events. */
@@ -46,7 +46,7 @@ public final class Reputation {
   private final PeerId self;
   private final ReputationSettings settings;
   private final Map<PeerId, Experience> experience = new TreeMap<>();
-  private final Map<PeerId, Map<PeerId, Double>> opinionsByWitness = new TreeMap<>();
+  private final Map<PeerId, Map<PeerId, Double>> opinionsByReporter = new TreeMap<>();
 
   public Reputation(PeerId self, ReputationSettings settings) {
     this.self = self;
@@ -72,12 +72,13 @@ public final class Reputation {
   }
 
   /**
-   * Replaces the opinions of a witness. Ignores scores outside [0, 1] and the witness's score of
+   * Replaces the opinions of a reporter. Ignores scores outside [0, 1] and the reporter's score of
    * itself.
    */
-  public void updateOpinions(PeerId witness, Map<PeerId, Double> opinions) {
-    if (witness.equals(self)
-        || (opinionsByWitness.size() >= MAX_SUBJECTS && !opinionsByWitness.containsKey(witness))) {
+  public void updateOpinions(PeerId reporter, Map<PeerId, Double> opinions) {
+    if (reporter.equals(self)
+        || (opinionsByReporter.size() >= MAX_SUBJECTS
+            && !opinionsByReporter.containsKey(reporter))) {
       return;
     }
     Map<PeerId, Double> kept = new HashMap<>();
@@ -85,20 +86,20 @@ public final class Reputation {
         .forEach(
             (subject, score) -> {
               boolean isScore = score >= 0 && score <= 1;
-              if (isScore && !subject.equals(witness) && kept.size() < MAX_OPINIONS) {
+              if (isScore && !subject.equals(reporter) && kept.size() < MAX_OPINIONS) {
                 kept.put(subject, score);
               }
             });
     if (kept.isEmpty()) {
-      opinionsByWitness.remove(witness);
+      opinionsByReporter.remove(reporter);
     } else {
-      opinionsByWitness.put(witness, kept);
+      opinionsByReporter.put(reporter, kept);
     }
   }
 
-  /** Forgets the opinions of all witnesses that are not in {@code witnesses}. */
-  public void retainWitnesses(Collection<PeerId> witnesses) {
-    opinionsByWitness.keySet().retainAll(witnesses);
+  /** Forgets the opinions of all reporters that are not in {@code reporters}. */
+  public void retainReporters(Collection<PeerId> reporters) {
+    opinionsByReporter.keySet().retainAll(reporters);
   }
 
   /**
@@ -123,13 +124,13 @@ public final class Reputation {
     fade(now);
     Map<PeerId, List<Opinion>> about = new TreeMap<>();
     experience.keySet().forEach(subject -> about.put(subject, new ArrayList<>()));
-    opinionsByWitness.forEach(
-        (witness, told) ->
+    opinionsByReporter.forEach(
+        (reporter, told) ->
             told.forEach(
                 (subject, score) ->
                     about
                         .computeIfAbsent(subject, any -> new ArrayList<>())
-                        .add(new Opinion(score, trust(witness)))));
+                        .add(new Opinion(score, trust(reporter)))));
     Map<PeerId, Double> scores = new TreeMap<>();
     about.forEach((subject, opinions) -> scores.put(subject, score(subject, opinions)));
     return scores;
@@ -150,11 +151,11 @@ public final class Reputation {
   }
 
   /**
-   * Returns the weight of a witness's opinion. Only this peer's own experience counts, because
-   * witnesses could praise each other.
+   * Returns the weight of a reporter's opinion. Only this peer's own experience counts, because
+   * reporters could praise each other.
    */
-  private double trust(PeerId witness) {
-    Experience own = experience.get(witness);
+  private double trust(PeerId reporter) {
+    Experience own = experience.get(reporter);
     return own == null ? NEUTRAL : own.score();
   }
 

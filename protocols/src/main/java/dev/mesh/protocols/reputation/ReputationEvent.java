@@ -3,7 +3,8 @@ package dev.mesh.protocols.reputation;
 import dev.mesh.protocols.heartbeat.FailureDetector;
 
 /**
- * The behaviour that a peer can observe in another one. Each event belongs to an aspect, and has a weight within that aspect.
+ * The behaviour that a peer can observe in another one. Each event belongs to an aspect, and has a
+ * weight within that aspect.
  */
 public enum ReputationEvent {
   TASK_DONE(Aspect.TASKS, true, 1),

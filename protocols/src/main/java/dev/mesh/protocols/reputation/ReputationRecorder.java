@@ -2,7 +2,10 @@ package dev.mesh.protocols.reputation;
 
 import dev.mesh.protocols.PeerId;
 
-/** Receives the observations that actors make about other peers, as input for {@link Reputation}. Thread-safe. */
+/**
+ * Receives the observations that actors make about other peers, as input for {@link Reputation}.
+ * Thread-safe.
+ */
 @FunctionalInterface
 public interface ReputationRecorder {
   /** Records that {@code event} has happened {@code times} times at {@code subject}. */

@@ -1,7 +1,8 @@
 package dev.mesh.protocols.reputation;
 
 /**
- * How long a peer remembers events, and how many opinions it shares. All peers use {@link #DEFAULT}.
+ * How long a peer remembers events, and how many opinions it shares. All peers use {@link
+ * #DEFAULT}.
  *
  * @param halfLifeMillis the time after which an event counts half as much
  * @param opinions the number of peers about which a peer shares its opinion, at most {@link

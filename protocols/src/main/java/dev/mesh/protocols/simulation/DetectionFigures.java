@@ -38,7 +38,8 @@ public record DetectionFigures(
     Traffic traffic) {
 
   /**
-   * The times from a crash to each stage of its detection; empty for a stage that was never reached.
+   * The times from a crash to each stage of its detection; empty for a stage that was never
+   * reached.
    *
    * @param suspected the time to the first suspicion
    * @param confirmed the time to the confirmation by a quorum
@@ -134,8 +135,8 @@ public record DetectionFigures(
         crashes.put(victim, new Crash(simulation.now()));
         simulation.crash(victim);
       }
-      Duration patience = setup.settings().timeout().multipliedBy(4);
-      simulation.run(patience);
+      Duration timeout = setup.settings().timeout().multipliedBy(4);
+      simulation.run(timeout);
       double peerHours = setup.peers() * seconds(Duration.ofNanos(simulation.now())) / 3600;
       return new DetectionFigures(
           setup,

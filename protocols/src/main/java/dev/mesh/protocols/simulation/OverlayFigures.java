@@ -30,9 +30,11 @@ public record OverlayFigures(
       double messages, double bytes, int cutPoints, int fewestNeighbours, int mostNeighbours) {}
 
   /**
-   * The overlay after a third of the peers have failed at once. A number of rounds is empty if the simulation ended before that state was reached.
+   * The overlay after a third of the peers have failed at once. A number of rounds is empty if the
+   * simulation ended before that state was reached.
    *
-   * @param stillConnected the share of the survivors, in [0, 1], that were in the largest connected part right after the failure
+   * @param stillConnected the share of the survivors, in [0, 1], that were in the largest connected
+   *     part right after the failure
    * @param roundsUntilConnected the number of rounds until all survivors were connected
    * @param roundsUntilRepaired the number of rounds until the ring, the numbers of neighbours and
    *     the zones were right

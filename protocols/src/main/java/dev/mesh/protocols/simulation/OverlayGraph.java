@@ -13,7 +13,9 @@ import java.util.List;
 final class OverlayGraph {
   private final int[][] edges;
 
-  /** Creates a graph; {@code edges} lists the neighbours of each vertex, so each edge appears twice. */
+  /**
+   * Creates a graph; {@code edges} lists the neighbours of each vertex, so each edge appears twice.
+   */
   OverlayGraph(List<List<Integer>> edges) {
     this.edges =
         edges.stream()

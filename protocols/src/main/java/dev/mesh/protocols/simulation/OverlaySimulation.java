@@ -35,7 +35,8 @@ public final class OverlaySimulation {
    * The state of the overlay.
    *
    * @param largest the share of live peers in the largest component
-   * @param cutOff the number of peers outside the largest component that joined at least ten rounds ago
+   * @param cutOff the number of peers outside the largest component that joined at least ten rounds
+   *     ago
    * @param cutPoints the number of peers whose loss would split their component
    * @param degrees the number of peers with no neighbour, one, two and so on
    */

@@ -6,7 +6,9 @@ import java.util.stream.Stream;
 
 /**
  * Patterns for paths in a project, such as {@code src/api/**}. {@code **} stands for any number of
- * folders, {@code *} for any characters within a name, and {@code ?} for one character. A path without wildcards stands for a whole folder if it has no file extension, or if it is compared with a pattern inside that folder.
+ * folders, {@code *} for any characters within a name, and {@code ?} for one character. A path
+ * without wildcards stands for a whole folder if it has no file extension, or if it is compared
+ * with a pattern inside that folder.
  */
 final class PathPatterns {
   private static final int MAX_LENGTH = 200;

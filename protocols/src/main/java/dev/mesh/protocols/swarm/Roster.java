@@ -20,7 +20,9 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
 
   private static final int MAX_NAME = 64;
 
-  /** Reserved words with a special meaning in a list of recipients or voters. They cannot be names. */
+  /**
+   * Reserved words with a special meaning in a list of recipients or voters. They cannot be names.
+   */
   private static final Set<String> KEYWORDS = Set.of("all", "current");
 
   public Roster {

@@ -46,7 +46,10 @@ public sealed interface Answer {
   /** The kinds that are paused now. */
   record Paused(long call, List<String> kinds) implements Answer {}
 
-  /** The tasks that a program outside the mesh receives for its {@link Call.Claim}; empty if none came in time. */
+  /**
+   * The tasks that a program outside the mesh receives for its {@link Call.Claim}; empty if none
+   * came in time.
+   */
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
 
   /**
@@ -99,7 +102,8 @@ public sealed interface Answer {
     }
 
     /**
-     * Returns the view without the payload, which callers know, and with only the beginning of each step's result.
+     * Returns the view without the payload, which callers know, and with only the beginning of each
+     * step's result.
      */
     public TaskView withoutPayload() {
       return new TaskView(record.withoutData(), startedAt, progress, why);

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A call from an application to the ledger, the replicated log that keeps the tasks. Every call can be repeated safely: after a change of
- * leader, callers send unanswered calls again.
+ * A call from an application to the ledger, the replicated log that keeps the tasks. Every call can
+ * be repeated safely: after a change of leader, callers send unanswered calls again.
  */
 public sealed interface Call {
   /** Returns the caller's number for this call; the {@link Answer} has the same number. */
@@ -62,8 +62,8 @@ public sealed interface Call {
   record Retry(long number, String id) implements Call {}
 
   /**
-   * Sends a signal to a task, whose handler can wait for it. Sending the same value again has no effect;
-   * another value under the same name is refused.
+   * Sends a signal to a task, whose handler can wait for it. Sending the same value again has no
+   * effect; another value under the same name is refused.
    */
   record Signal(long number, String id, String name, Bytes value) implements Call {}
 

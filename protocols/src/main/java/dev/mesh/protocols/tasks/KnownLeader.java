@@ -26,7 +26,9 @@ public final class KnownLeader {
   }
 
   /**
-   * Records the leader of a term, and returns whether the known leader or term has changed. A new term matters even if the same peer leads, because the leader does not keep the calls and reports of an earlier term.
+   * Records the leader of a term, and returns whether the known leader or term has changed. A new
+   * term matters even if the same peer leads, because the leader does not keep the calls and
+   * reports of an earlier term.
    */
   public boolean update(PeerId latest, long latestTerm) {
     if (isOutdated(latestTerm) || (latestTerm == term && is(latest))) {

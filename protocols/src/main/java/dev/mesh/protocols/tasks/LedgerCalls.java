@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  */
 public final class LedgerCalls {
   /**
-   * The maximum number of calls in flight, not counting calls that wait for tasks. Further calls are
-   * queued.
+   * The maximum number of calls in flight, not counting calls that wait for tasks. Further calls
+   * are queued.
    */
   private static final int MAX_UNDER_WAY = 2_048;
 
@@ -38,7 +38,8 @@ public final class LedgerCalls {
   /** A call that has no final answer yet. */
   private static final class Open {
     /**
-     * The message to send. When the ledger has accepted a task, the submission is replaced by a call that waits for the task to end.
+     * The message to send. When the ledger has accepted a task, the submission is replaced by a
+     * call that waits for the task to end.
      */
     Call call;
 
@@ -87,7 +88,8 @@ public final class LedgerCalls {
   }
 
   /**
-   * Returns whether an open task may need this call in order to end. This is true of every call except the submission of a task without a parent. The id of a child task begins with its
+   * Returns whether an open task may need this call in order to end. This is true of every call
+   * except the submission of a task without a parent. The id of a child task begins with its
    * parent's id and a colon.
    */
   private static boolean isUrgent(Call call) {
@@ -167,8 +169,8 @@ public final class LedgerCalls {
   }
 
   /**
-   * Replaces an accepted submission by a call that waits for the task to end, so that the content is
-   * freed and not sent again.
+   * Replaces an accepted submission by a call that waits for the task to end, so that the content
+   * is freed and not sent again.
    */
   private void taken(Open open) {
     if (!open.taken) {

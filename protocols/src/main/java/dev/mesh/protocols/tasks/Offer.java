@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader has received that bid.
+ * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader
+ * has received that bid.
  *
  * <p>In addition to its slots, a peer offers a queue so that short tasks arrive in batches. The
  * queue holds as many tasks as the peer runs in {@value #QUEUE_MILLIS} ms. Long tasks are therefore

@@ -11,15 +11,18 @@ import java.util.List;
  *
  * @param incarnation the incarnation of the worker that the orders are for. The streams between
  *     peers may deliver them only after the worker has started again
- * @param awardsSent the number of awards (task assignments) that this leader has sent to the worker, including those in this message. The number shows the worker which awards are late or duplicates. The worker repeats it in its {@link
- *     WorkerReport}, so that the leader knows which awards the report covers
+ * @param awardsSent the number of awards (task assignments) that this leader has sent to the
+ *     worker, including those in this message. The number shows the worker which awards are late or
+ *     duplicates. The worker repeats it in its {@link WorkerReport}, so that the leader knows which
+ *     awards the report covers
  * @param bid the number of the latest standing bid that the leader has received; 0 for none
  * @param awards tasks to run; a repeated award has no effect
  * @param confirmed results that the worker can drop, because the ledger has committed or rejected
  *     them
  * @param stored steps that the ledger has stored, so that their handlers can continue
  * @param revoked tasks to stop, because their results are no longer wanted
- * @param recalled tasks that another peer could run at once; the worker returns them unless they have started
+ * @param recalled tasks that another peer could run at once; the worker returns them unless they
+ *     have started
  */
 public record Orders(
     long incarnation,

@@ -33,7 +33,8 @@ public final class Worker {
   private static final long REPORT_AFTER_MILLIS = 100;
 
   /**
-   * The time after which a task is reported again. The ledger may have answered the earlier report with an order to stop the run, and that order can be lost.
+   * The time after which a task is reported again. The ledger may have answered the earlier report
+   * with an order to stop the run, and that order can be lost.
    */
   private static final long REPORT_AGAIN_AFTER_MILLIS = 3_000;
 
@@ -276,7 +277,10 @@ public final class Worker {
             });
   }
 
-  /** Records a finished step of a run. The ledger stores the step, and then confirms it in {@link Orders#stored}. */
+  /**
+   * Records a finished step of a run. The ledger stores the step, and then confirms it in {@link
+   * Orders#stored}.
+   */
   public void stepped(AwardId run, Step step, long now) {
     find(run)
         .ifPresent(

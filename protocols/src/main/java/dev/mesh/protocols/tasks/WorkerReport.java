@@ -27,7 +27,10 @@ public record WorkerReport(
     List<Running> running,
     List<Returned> returned) {
 
-  /** Returns one part of a split report, with some of the results. The first part also has the rest of the report. */
+  /**
+   * Returns one part of a split report, with some of the results. The first part also has the rest
+   * of the report.
+   */
   public WorkerReport part(List<Result> some, boolean first) {
     return first
         ? new WorkerReport(worker, bid, held, awardsSeen, some, running, returned)

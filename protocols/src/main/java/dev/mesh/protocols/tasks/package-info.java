@@ -6,8 +6,8 @@
  *
  * <ol>
  *   <li>{@link dev.mesh.protocols.tasks.LedgerCalls} sends the task to the leader of the ledger;
- *   <li>the {@code Desk} that runs at that leader, in the package {@code desk}, chooses a worker and
- *       writes both the task and its award (the assignment to that worker) into the log;
+ *   <li>the {@code Desk} that runs at that leader, in the package {@code desk}, chooses a worker
+ *       and writes both the task and its award (the assignment to that worker) into the log;
  *   <li>{@link dev.mesh.protocols.tasks.Worker} runs the task and reports its result;
  *   <li>the desk writes the result to the log, and then answers the caller.
  * </ol>

@@ -19,7 +19,10 @@ class FolderStampTest {
   private static final PeerId SELF = new PeerId("self");
   private static final long MINUTE = 60_000;
 
-  /** Simulates a peer and its stamp in the directory. The peer's process can crash, and its folder can be copied and restored. */
+  /**
+   * Simulates a peer and its stamp in the directory. The peer's process can crash, and its folder
+   * can be copied and restored.
+   */
   private static final class Machine {
     private final SeededRandom random;
     private long folder;

@@ -294,8 +294,8 @@ final class ReplicaMoves {
   }
 
   /**
-   * Checks that each group has its replicas and its leader where the hash ring places them, and that nothing is left to
-   * do.
+   * Checks that each group has its replicas and its leader where the hash ring places them, and
+   * that nothing is left to do.
    */
   void assertSettled() {
     ReplicaPlan plan = plan();

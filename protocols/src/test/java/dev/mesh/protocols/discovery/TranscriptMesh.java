@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Runs the peers of a new mesh according to the commands of a transcript. Disks answer at once unless they are
- * stopped.
+ * Runs the peers of a new mesh according to the commands of a transcript. Disks answer at once
+ * unless they are stopped.
  */
 final class TranscriptMesh {
   private static final long CONTACT_TIMEOUT_MILLIS = 3_000;

@@ -119,7 +119,10 @@ final class GossipNetwork {
     }
   }
 
-  /** Runs until all peers have the same data, and returns the number of rounds, at most {@code limit}. */
+  /**
+   * Runs until all peers have the same data, and returns the number of rounds, at most {@code
+   * limit}.
+   */
   int roundsToAgree(int limit) {
     for (int rounds = 0; rounds < limit; rounds++) {
       if (agree()) {

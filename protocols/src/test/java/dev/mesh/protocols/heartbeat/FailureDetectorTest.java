@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Tests pings, suspicion and confirmation. {@link RefutationTest} covers accusations and refutations. */
+/**
+ * Tests pings, suspicion and confirmation. {@link RefutationTest} covers accusations and
+ * refutations.
+ */
 class FailureDetectorTest extends DetectorFixture {
   @Test
   void suspectsNobodyWhileAllAnswer() {

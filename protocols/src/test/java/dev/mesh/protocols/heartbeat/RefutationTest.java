@@ -62,7 +62,7 @@ class RefutationTest extends DetectorFixture {
     receiveUpdate(peer(0), FIRST, Health.FAILED);
     assertEquals(
         List.of(
-            new Effect.Condemned(FIRST, peer(1)),
+            new Effect.FailureRefuted(FIRST, peer(1)),
             new Effect.FalseAccusation(peer(0), peer(1), false)),
         declared);
     assertFalse(core.health().containsKey(peer(0)));
@@ -77,7 +77,7 @@ class RefutationTest extends DetectorFixture {
         List.of(
             new Effect.SuspicionRefuted(FIRST, peer(1)),
             new Effect.FalseAccusation(peer(0), peer(1), false),
-            new Effect.Condemned(FIRST, peer(1))),
+            new Effect.FailureRefuted(FIRST, peer(1))),
         declared);
   }
 

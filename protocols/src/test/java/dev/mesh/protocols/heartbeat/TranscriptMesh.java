@@ -18,8 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Failure detectors controlled by the commands of a transcript. They ping once a second and suspect a peer after three seconds of silence.
- * Messages arrive at once. Pings, pongs and repeated questions are not written to the transcript.
+ * Failure detectors controlled by the commands of a transcript. They ping once a second and suspect
+ * a peer after three seconds of silence. Messages arrive at once. Pings, pongs and repeated
+ * questions are not written to the transcript.
  */
 final class TranscriptMesh {
   private static final HeartbeatSettings SETTINGS =
@@ -185,7 +186,7 @@ final class TranscriptMesh {
       return "declares %s failed (says %s%s)".formatted(it.peer(), it.by(), votes);
     } else if (effect instanceof Effect.SuspicionRefuted it) {
       return "refutes the suspicion of " + it.by();
-    } else if (effect instanceof Effect.Condemned it) {
+    } else if (effect instanceof Effect.FailureRefuted it) {
       return "learns that %s declared it failed, and refutes".formatted(it.by());
     } else if (effect instanceof Effect.FalseAccusation it) {
       return "notes that %s accused %s falsely".formatted(it.by(), it.accused());

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Simulates clients that compete for one lock, and a log that commits their commands late, twice or not at all.
- * Clients crash, freeze and go on, and their clocks drift by up to {@value #MAX_DRIFT} percent.
- * Replicas apply the log with delays, and lead in turns. After each step, at most one client
- * believes that it holds the lock.
+ * Simulates clients that compete for one lock, and a log that commits their commands late, twice or
+ * not at all. Clients crash, freeze and go on, and their clocks drift by up to {@value #MAX_DRIFT}
+ * percent. Replicas apply the log with delays, and lead in turns. After each step, at most one
+ * client believes that it holds the lock.
  */
 final class LockSimulation {
   private static final int MAX_DRIFT = 4;
@@ -24,7 +24,10 @@ final class LockSimulation {
   private final class Client {
     final double speed = 1 + (draws.below(2 * MAX_DRIFT + 1) - MAX_DRIFT) / 100.0;
 
-    /** Whether each request of this client takes the place of its earlier requests. Otherwise the requests compete. */
+    /**
+     * Whether each request of this client takes the place of its earlier requests. Otherwise the
+     * requests compete.
+     */
     final boolean joins = draws.chance(50);
 
     String session;
@@ -138,7 +141,7 @@ final class LockSimulation {
               check(!believes() || token >= lastToken, "an old token");
               lastToken = Math.max(lastToken, token);
               held++;
-            } else if (answer.outcome() == Outcome.HELD && asked == request) {
+            } else if (answer.outcome() == Outcome.NOT_GRANTED && asked == request) {
               request++;
             }
           });

@@ -64,14 +64,14 @@ class LockTableTest {
   void aRequestThatArrivesAgainAfterItsReleaseGetsNothing() {
     acquire("a", 1);
     release("a", 1);
-    assertEquals(Outcome.HELD, acquire("a", 1).outcome());
+    assertEquals(Outcome.NOT_GRANTED, acquire("a", 1).outcome());
     assertEquals(Outcome.GRANTED, acquire("a", 2).outcome());
   }
 
   @Test
   void doesNotWaitIfTheClientDoesNotWantTo() {
     acquire("a", 1);
-    assertEquals(Outcome.HELD, acquire("b", 1, Permits.EXCLUSIVE, false).outcome());
+    assertEquals(Outcome.NOT_GRANTED, acquire("b", 1, Permits.EXCLUSIVE, false).outcome());
     release("a", 1);
     assertEquals(List.of(), granted());
   }
@@ -115,7 +115,7 @@ class LockTableTest {
     long token = acquire("a", 1).token();
     acquire("b", 1);
     assertEquals(token, stopWaiting("a", 1).token());
-    assertEquals(Outcome.HELD, stopWaiting("b", 1).outcome());
+    assertEquals(Outcome.NOT_GRANTED, stopWaiting("b", 1).outcome());
     release("a", 1);
     assertEquals(List.of(), granted());
   }
@@ -136,8 +136,8 @@ class LockTableTest {
     assertEquals(token, join("b", 1).token());
     assertEquals(token, join("b", 3).token());
     table.apply(new LockCommand.Release("b", "lock", token));
-    assertEquals(Outcome.HELD, join("b", 2).outcome());
-    assertEquals(Outcome.HELD, join("b", 3).outcome());
+    assertEquals(Outcome.NOT_GRANTED, join("b", 2).outcome());
+    assertEquals(Outcome.NOT_GRANTED, join("b", 3).outcome());
   }
 
   private LockAnswer join(String session, long request) {

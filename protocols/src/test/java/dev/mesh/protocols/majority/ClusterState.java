@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A model of Pekko's cluster, as one member knows it. Members gossip their states and merge them. A "life" is one run of a peer's actor system. A life that was removed never becomes a member again.
+ * A model of Pekko's cluster, as one member knows it. Members gossip their states and merge them. A
+ * "life" is one run of a peer's actor system. A life that was removed never becomes a member again.
  *
  * @param id differs between clusters that were formed separately
  * @param members the members and the life of each

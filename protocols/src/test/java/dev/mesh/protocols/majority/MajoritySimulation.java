@@ -40,8 +40,8 @@ final class MajoritySimulation {
   private static final long CHECK_INTERVAL_MILLIS = 100;
 
   /**
-   * How often a peer may replace its actor system after each change of links or peers. The first replacement may
-   * have started before the change.
+   * How often a peer may replace its actor system after each change of links or peers. The first
+   * replacement may have started before the change.
    */
   private static final int MAX_REPLACED = 2;
 
@@ -181,7 +181,7 @@ final class MajoritySimulation {
     long without = now() - Math.max(writableAt, truthSince);
     assertTrue(without <= profile.timeoutMillis(), () -> "no majority writes" + describe());
     for (SimulatedPeer peer : peers) {
-      if (!truth.isWell(peer.id)) {
+      if (!truth.isHealthy(peer.id)) {
         unwellAt.put(peer.id, now());
       }
       int replaced = peer.replaced - replacedBefore.getOrDefault(peer.id, 0);
@@ -291,7 +291,8 @@ final class MajoritySimulation {
   }
 
   /**
-   * Runs {@code action} at the peer {@code at} after {@code millis}, or later if the peer is busy or paused.
+   * Runs {@code action} at the peer {@code at} after {@code millis}, or later if the peer is busy
+   * or paused.
    */
   void after(long millis, Runnable action, SimulatedPeer at) {
     long late = draws.chance(hiccupPercent) ? draws.between(0, profile.timeoutMillis() / 3) : 0;

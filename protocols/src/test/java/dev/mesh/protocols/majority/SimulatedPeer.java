@@ -34,7 +34,9 @@ final class SimulatedPeer {
   final String address;
   private final MajoritySimulation mesh;
 
-  /** The number of the current "life", which is one run of the actor system. Grows with each start. */
+  /**
+   * The number of the current "life", which is one run of the actor system. Grows with each start.
+   */
   long life;
 
   boolean running;
@@ -246,7 +248,10 @@ final class SimulatedPeer {
     handle(new Discovery.Input.HelloReceived(mesh.now(), hello));
   }
 
-  /** Handles the news that the actor system at {@code address} has removed this peer from its cluster. */
+  /**
+   * Handles the news that the actor system at {@code address} has removed this peer from its
+   * cluster.
+   */
   void quarantinedBy(String address) {
     handle(new Discovery.Input.QuarantinedBy(address));
   }

@@ -11,7 +11,8 @@ import java.util.TreeSet;
 /**
  * The real state of the peers and links, which no peer knows.
  *
- * @param alive the registered peers that are running, except for peers that are replacing their actor system
+ * @param alive the registered peers that are running, except for peers that are replacing their
+ *     actor system
  * @param cut pairs of live peers whose link is cut, in one direction at least
  */
 record Truth(Set<PeerId> registered, Set<PeerId> alive, Set<Set<PeerId>> cut) {
@@ -39,7 +40,7 @@ record Truth(Set<PeerId> registered, Set<PeerId> alive, Set<Set<PeerId>> cut) {
   }
 
   /** Returns whether the peer runs and has working links with all live peers. */
-  boolean isWell(PeerId peer) {
+  boolean isHealthy(PeerId peer) {
     return alive.contains(peer) && cut.stream().noneMatch(pair -> pair.contains(peer));
   }
 

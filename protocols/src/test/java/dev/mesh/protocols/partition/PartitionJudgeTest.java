@@ -197,7 +197,10 @@ class PartitionJudgeTest {
     assertEquals(List.of(new Effect.RemoveMembers(peers("x"))), at(1001));
   }
 
-  /** A member that Pekko's cluster considers unreachable keeps the cluster from admitting new members. Only one member is removed, because often two members accuse each other. */
+  /**
+   * A member that Pekko's cluster considers unreachable keeps the cluster from admitting new
+   * members. Only one member is removed, because often two members accuse each other.
+   */
   @Test
   void removesOneMemberThatStaysUnreachableOnlyForPekkosCluster() {
     unreachable = peers("b", "c");

@@ -17,8 +17,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The partition judges of a whole mesh, controlled by the commands of a transcript. All peers are registered and in
- * one cluster. A peer turns read-only after 1 s, and peers notice the same failure within 2 s.
+ * The partition judges of a whole mesh, controlled by the commands of a transcript. All peers are
+ * registered and in one cluster. A peer turns read-only after 1 s, and peers notice the same
+ * failure within 2 s.
  */
 final class TranscriptMesh {
   private static final long STEP_MILLIS = 100;

@@ -25,7 +25,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A Byzantine replica. It runs a correct core, decides what that core hears, and replaces the core's outgoing messages as it likes. The attacker can sign only with its own key.
+ * A Byzantine replica. It runs a correct core, decides what that core hears, and replaces the
+ * core's outgoing messages as it likes. The attacker can sign only with its own key.
  */
 abstract class Attacker {
   PbftSimulation world;
@@ -79,7 +80,8 @@ abstract class Attacker {
   }
 
   /**
-   * Tells half of the others that each batch is the null request, and lies to clients. All equivocators collude.
+   * Tells half of the others that each batch is the null request, and lies to clients. All
+   * equivocators collude.
    */
   static final class Equivocator extends Attacker {
     @Override
@@ -168,8 +170,8 @@ abstract class Attacker {
   }
 
   /**
-   * Replays old messages: unchanged, with other views and sequence numbers, and from another group with
-   * the same keys.
+   * Replays old messages: unchanged, with other views and sequence numbers, and from another group
+   * with the same keys.
    */
   static final class Replayer extends Attacker {
     private final List<PbftMessage> heard = new ArrayList<>(List.of(Certificate.START));
@@ -265,8 +267,8 @@ abstract class Attacker {
   }
 
   /**
-   * A client that sends different requests under one number to individual replicas, reuses numbers, and
-   * forges the requests of others (Clement et al., Aardvark, 2009).
+   * A client that sends different requests under one number to individual replicas, reuses numbers,
+   * and forges the requests of others (Clement et al., Aardvark, 2009).
    */
   record HostileClient(PbftSimulation world) {
     private static final TestKeys KEYS = new TestKeys(new PeerId("hostile"));

@@ -30,8 +30,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Simulates a group with f faulty replicas, a hostile client, a bad network and crashes. Then the network
- * heals while the attackers go on, and all calls of correct clients must be answered.
+ * Simulates a group with f faulty replicas, a hostile client, a bad network and crashes. Then the
+ * network heals while the attackers go on, and all calls of correct clients must be answered.
  */
 final class PbftSimulation {
   static final Limits LIMITS = new Limits(4, 128);
@@ -126,7 +126,9 @@ final class PbftSimulation {
   }
 
   /**
-   * Returns whether a replica has executed up to {@code sequence} and may vote. With f above 1, a replica that has lost its disk may instead be waiting for a view change that too few replicas want so far.
+   * Returns whether a replica has executed up to {@code sequence} and may vote. With f above 1, a
+   * replica that has lost its disk may instead be waiting for a view change that too few replicas
+   * want so far.
    */
   private boolean hasCaughtUp(PbftState state, long sequence) {
     return state.executed >= sequence

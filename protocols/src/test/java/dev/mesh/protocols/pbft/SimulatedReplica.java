@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A replica's core with a slow disk and a clock. An {@link Attacker} may decide what the replica sends. */
+/**
+ * A replica's core with a slow disk and a clock. An {@link Attacker} may decide what the replica
+ * sends.
+ */
 final class SimulatedReplica {
   final PeerId id;
   final Optional<Attacker> attacker;
@@ -21,7 +24,10 @@ final class SimulatedReplica {
   private final RecordDisk disk = new RecordDisk();
   private boolean hasLostDisk;
 
-  /** The high watermark when this replica last lost its disk. The replica may have voted up to this sequence number. */
+  /**
+   * The high watermark when this replica last lost its disk. The replica may have voted up to this
+   * sequence number.
+   */
   private long forgottenWatermark;
 
   private long highWatermark;
@@ -65,7 +71,8 @@ final class SimulatedReplica {
   }
 
   /**
-   * Advances the clock until the replica wants the next view. Messages sent in the meantime are lost.
+   * Advances the clock until the replica wants the next view. Messages sent in the meantime are
+   * lost.
    */
   void skipTimeOut() {
     for (int tick = 0;

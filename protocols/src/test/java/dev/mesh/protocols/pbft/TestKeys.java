@@ -8,7 +8,8 @@ import dev.mesh.protocols.pbft.message.Signatures;
 import java.util.stream.IntStream;
 
 /**
- * Cheap signatures for tests. The only protection against forgery is that each participant gets just its own keys.
+ * Cheap signatures for tests. The only protection against forgery is that each participant gets
+ * just its own keys.
  */
 record TestKeys(PeerId self) implements Signatures {
   static ReplicaSet group(int size) {

@@ -13,7 +13,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares the fast path {@link Raft#stepIdle} with the normal path. A second replica in the same state takes the normal path.
+ * Compares the fast path {@link Raft#stepIdle} with the normal path. A second replica in the same
+ * state takes the normal path.
  */
 class IdleHeartbeatsTest {
   private static final PeerId A = new PeerId("a");

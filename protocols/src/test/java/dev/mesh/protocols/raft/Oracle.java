@@ -237,7 +237,10 @@ final class Oracle {
     }
   }
 
-  /** Checks that, once any peer considers an entry committed, the entry stays committed at all peers. */
+  /**
+   * Checks that, once any peer considers an entry committed, the entry stays committed at all
+   * peers.
+   */
   private void learnCommitted(SimulatedPeer peer) {
     Raft raft = peer.raft();
     long from = Math.max(checkedUpTo.get(peer.id()) + 1, raft.firstIndex());
@@ -258,7 +261,8 @@ final class Oracle {
   }
 
   /**
-   * Checks that each committed membership differs from the one before by at most one voter, and that a new voter was a learner before.
+   * Checks that each committed membership differs from the one before by at most one voter, and
+   * that a new voter was a learner before.
    */
   private void checkChange(Entry entry) {
     if (entry.type() != EntryType.CONFIGURATION) {

@@ -16,11 +16,14 @@ import java.util.TreeMap;
 
 /**
  * Simulates a group with clients and an operator who changes the membership. First the faults of a
- * {@link Scenario} happen; then the faults end, and the group must make progress and keep its leader.
- * The seed decides everything.
+ * {@link Scenario} happen; then the faults end, and the group must make progress and keep its
+ * leader. The seed decides everything.
  */
 final class RaftSimulation {
-  /** The maximum number of sessions in the state machine. The limit is so low that clients lose their sessions. */
+  /**
+   * The maximum number of sessions in the state machine. The limit is so low that clients lose
+   * their sessions.
+   */
   static final int SESSIONS = 4;
 
   /** The maximum number of answers kept for each session. */
@@ -29,7 +32,8 @@ final class RaftSimulation {
   private static final long CALM_MILLIS = 10_000;
 
   /**
-   * The longest pause of a client after the faults have ended. The pause is long, because most of the simulation's work happens in that phase.
+   * The longest pause of a client after the faults have ended. The pause is long, because most of
+   * the simulation's work happens in that phase.
    */
   private static final long CALM_PAUSE_MILLIS = 300;
 
@@ -152,7 +156,7 @@ final class RaftSimulation {
 
   /** Sends the operator's requests from time to time, also to followers and new leaders. */
   private void order() {
-    if (faults.areOver() || scenario.isAbout(Scenario.Theme.SHORT_REIGNS)) {
+    if (faults.areOver() || scenario.isAbout(Scenario.Theme.SHORT_TERMS)) {
       return;
     }
     somePeer().ifPresent(this::order);
@@ -160,8 +164,8 @@ final class RaftSimulation {
   }
 
   /**
-   * Sends one request of the operator. Waits while a voter is lost for good: removing another voter could
-   * lose the majority.
+   * Sends one request of the operator. Waits while a voter is lost for good: removing another voter
+   * could lose the majority.
    */
   private void order(SimulatedPeer peer) {
     Membership now = peer.raft().membership();

@@ -21,7 +21,8 @@ class RaftSimulationTest {
   private static final int SEEDS = 500;
 
   /**
-   * Seeds that detect bugs which most other seeds miss. Each seed fails if the rule in its comment is broken. After a change to the simulation, other seeds may be needed.
+   * Seeds that detect bugs which most other seeds miss. Each seed fails if the rule in its comment
+   * is broken. After a change to the simulation, other seeds may be needed.
    */
   private static final List<Long> RARE =
       List.of(
@@ -34,8 +35,10 @@ class RaftSimulationTest {
           1132L // a snapshot does not replace later entries
           );
 
-  /** Events that must each happen for at least one seed; otherwise the simulation tests too little. */
-  private static final List<String> HAPPENINGS =
+  /**
+   * Events that must each happen for at least one seed; otherwise the simulation tests too little.
+   */
+  private static final List<String> REQUIRED_EVENTS =
       List.of(
           "acknowledged",
           "reads",
@@ -54,7 +57,7 @@ class RaftSimulationTest {
     Seeds.run(SEEDS, this::simulate);
     System.out.println("raft: " + counts);
     if (Long.getLong("mesh.sim.seed") == null) {
-      for (String happening : HAPPENINGS) {
+      for (String happening : REQUIRED_EVENTS) {
         assertTrue(counts.getOrDefault(happening, 0) > 0, "no " + happening);
       }
     }

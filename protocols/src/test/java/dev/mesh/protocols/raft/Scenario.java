@@ -12,7 +12,7 @@ import java.util.List;
  * @param everybody the members and the peers that may become members
  * @param driftPercent how much slower or faster than real time a clock may run; the lease margin
  *     covers exactly this drift
- * @param mostDelay the longest delay of a message until the first fault changes it
+ * @param maxDelay the longest delay of a message until the first fault changes it
  * @param faultsMillis how long faults occur
  */
 record Scenario(
@@ -21,7 +21,7 @@ record Scenario(
     Membership founders,
     RaftSettings settings,
     int driftPercent,
-    long mostDelay,
+    long maxDelay,
     Pauses pauses,
     long faultsMillis) {
 
@@ -44,10 +44,10 @@ record Scenario(
      * Leaders lose their role after a moment and leave their entries at only some of the others
      * (Figure 8). Each message has one entry, and the five voters stay the same.
      */
-    SHORT_REIGNS,
+    SHORT_TERMS,
 
     /**
-     * As {@link #SHORT_REIGNS}, but each leader changes the membership at once. The group has four
+     * As {@link #SHORT_TERMS}, but each leader changes the membership at once. The group has four
      * voters, so two conflicting changes could lead to majorities without a common voter.
      */
     RIVAL_CHANGES,
@@ -63,7 +63,7 @@ record Scenario(
   static Scenario drawn(SeededRandom draws) {
     int draw = draws.below(100);
     if (draw < 20) {
-      return shortReigns(draws, Theme.SHORT_REIGNS, 5);
+      return shortReigns(draws, Theme.SHORT_TERMS, 5);
     } else if (draw < 40) {
       return shortReigns(draws, Theme.RIVAL_CHANGES, 4);
     }

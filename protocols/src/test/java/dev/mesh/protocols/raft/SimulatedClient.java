@@ -61,7 +61,7 @@ final class SimulatedClient {
 
   private void openSession() {
     if (nextOpen <= events.now()) {
-      nextOpen = events.now() + patience();
+      nextOpen = events.now() + timeout();
       group.propose(this, SimulatedCommand.open().toBytes());
     }
   }
@@ -69,7 +69,7 @@ final class SimulatedClient {
   private void send(long sequence, Pending command) {
     if (command.nextTry() <= events.now()) {
       pending.put(
-          sequence, new Pending(command.command(), command.padding(), events.now() + patience()));
+          sequence, new Pending(command.command(), command.padding(), events.now() + timeout()));
       SimulatedCommand sent =
           new SimulatedCommand(
               command.command(),
@@ -81,7 +81,7 @@ final class SimulatedClient {
     }
   }
 
-  private long patience() {
+  private long timeout() {
     return draws.between(20, 300);
   }
 

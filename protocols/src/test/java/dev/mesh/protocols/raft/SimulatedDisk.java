@@ -59,7 +59,10 @@ final class SimulatedDisk {
     return recovery.recovered(machine);
   }
 
-  /** Deletes the records that are no longer needed by the rules of {@link LogRecord}, if nothing is being written. */
+  /**
+   * Deletes the records that are no longer needed by the rules of {@link LogRecord}, if nothing is
+   * being written.
+   */
   private void deleteCompactedRecords() {
     int last = -1;
     SnapshotMark mark = null;

@@ -40,15 +40,15 @@ final class SimulatedFaults {
   }
 
   void begin() {
-    network.setFaults(draws.below(15), draws.below(10), scenario.mostDelay());
+    network.setFaults(draws.below(15), draws.below(10), scenario.maxDelay());
     switch (scenario.theme()) {
       case ANYTHING -> disturb();
-      case SHORT_REIGNS, RIVAL_CHANGES -> {
+      case SHORT_TERMS, RIVAL_CHANGES -> {
         disturb();
-        endReigns();
+        endTerms();
       }
       case LEASES -> {
-        network.setFaults(draws.below(5), draws.below(10), scenario.mostDelay());
+        network.setFaults(draws.below(5), draws.below(10), scenario.maxDelay());
         deposeLeader();
       }
     }
@@ -174,7 +174,7 @@ final class SimulatedFaults {
   // Short leaderships.
 
   /** Crashes new leaders, or cuts them off from some of the others. */
-  private void endReigns() {
+  private void endTerms() {
     for (SimulatedPeer leader : leaders()) {
       if (draws.chance(20)) {
         leader.crash();
@@ -186,7 +186,7 @@ final class SimulatedFaults {
             .forEach(other -> network.cut(leader.id(), other));
       }
     }
-    unlessOver(draws.between(1, 20), this::endReigns);
+    unlessOver(draws.between(1, 20), this::endTerms);
   }
 
   // Leases.
@@ -212,8 +212,9 @@ final class SimulatedFaults {
   }
 
   /**
-   * Cuts off the leader when a heartbeat has just arrived, because a lease may begin with that heartbeat.
-   * Sometimes reconnects the old leader just when its voters have allowed another peer to campaign.
+   * Cuts off the leader when a heartbeat has just arrived, because a lease may begin with that
+   * heartbeat. Sometimes reconnects the old leader just when its voters have allowed another peer
+   * to campaign.
    */
   void arriving(PeerId from, PeerId to, Message message) {
     if (cutDue && message instanceof Message.AppendEntries it && it.entries().isEmpty()) {

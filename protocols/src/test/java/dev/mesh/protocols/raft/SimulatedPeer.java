@@ -64,7 +64,10 @@ final class SimulatedPeer {
   private long slowestSync = 5;
   private int unreadablePercent;
 
-  /** Whether the last read of a snapshot chunk only simulated a seek, so that the next read returns the chunk. */
+  /**
+   * Whether the last read of a snapshot chunk only simulated a seek, so that the next read returns
+   * the chunk.
+   */
   private boolean isSeeking;
 
   /**

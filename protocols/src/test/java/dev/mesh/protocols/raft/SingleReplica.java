@@ -67,7 +67,8 @@ abstract class SingleReplica {
   }
 
   /**
-   * Makes {@code a} the leader of term 1, with its first entry committed and handed to the state machine.
+   * Makes {@code a} the leader of term 1, with its first entry committed and handed to the state
+   * machine.
    */
   void lead() {
     leadWithB();

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * A Raft group controlled by the commands of a transcript. Messages stay in flight until a command delivers or
- * drops them. Disks and state machines answer at once unless they are stopped.
+ * A Raft group controlled by the commands of a transcript. Messages stay in flight until a command
+ * delivers or drops them. Disks and state machines answer at once unless they are stopped.
  */
 final class TranscriptGroup {
   private static final int CHUNK = 8;
@@ -190,7 +190,8 @@ final class TranscriptGroup {
   }
 
   /**
-   * Delivers all messages and the answers to them. If the command names two peers, delivers only the messages in flight between these peers.
+   * Delivers all messages and the answers to them. If the command names two peers, delivers only
+   * the messages in flight between these peers.
    */
   private void deliver(List<String> words) {
     if (words.size() == 1) {
@@ -271,7 +272,10 @@ final class TranscriptGroup {
     return answers;
   }
 
-  /** Applies an entry. Only the leader's answer appears in the transcript, because the leader received the client's request. */
+  /**
+   * Applies an entry. Only the leader's answer appears in the transcript, because the leader
+   * received the client's request.
+   */
   private void apply(PeerId id, Member member, Entry entry) {
     String answer = member.machine.apply(entry);
     if (!answer.isEmpty() && member.raft.role() == Role.LEADER) {

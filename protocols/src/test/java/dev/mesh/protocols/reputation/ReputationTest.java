@@ -82,7 +82,7 @@ class ReputationTest {
   @Test
   void dropsTheOpinionsOfPeersThatAreGone() {
     reputation.updateOpinions(A, Map.of(B, 1.0));
-    reputation.retainWitnesses(List.of());
+    reputation.retainReporters(List.of());
     assertEquals(Map.of(), reputation.scores(0));
   }
 
@@ -157,26 +157,27 @@ class ReputationTest {
   }
 
   /**
-   * A single witness changes a score only a little, and even less if this peer has observations of its own.
+   * A single reporter changes a score only a little, and even less if this peer has observations of
+   * its own.
    */
   @Test
-  void oneWitnessHasABoundedInfluence() {
+  void oneReporterHasABoundedInfluence() {
     reputation.updateOpinions(A, Map.of(B, 0.0));
-    assertTrue(score(B) >= 0.4 - EXACT, () -> "one witness changed it to " + score(B));
+    assertTrue(score(B) >= 0.4 - EXACT, () -> "one reporter changed it to " + score(B));
     saw(B, ReputationEvent.TASK_DONE, 16);
     double withLie = score(B);
-    reputation.retainWitnesses(List.of());
+    reputation.retainReporters(List.of());
     assertTrue(score(B) - withLie < 0.03, () -> withLie + " instead of " + score(B));
   }
 
   @Test
-  void weightsAnOpinionByTheScoreOfTheWitness() {
+  void weightsAnOpinionByTheScoreOfTheReporter() {
     PeerId c = new PeerId("c");
     saw(A, ReputationEvent.TASK_DONE, 16);
     saw(c, ReputationEvent.TASK_FAILED, 16);
     reputation.updateOpinions(A, Map.of(B, 0.9));
     reputation.updateOpinions(c, Map.of(B, 0.1));
-    assertTrue(score(B) > 0.6, () -> "the trusted witness counts more: " + score(B));
+    assertTrue(score(B) > 0.6, () -> "the trusted reporter counts more: " + score(B));
   }
 
   @Test

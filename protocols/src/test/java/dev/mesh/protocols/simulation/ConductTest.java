@@ -47,12 +47,12 @@ class ConductTest {
     }
 
     private void declared(long now, PeerId at, Effect effect) {
-      Reputation witness = reputations.get(at);
+      Reputation reporter = reputations.get(at);
       if (effect instanceof Effect.FalseAccusation it) {
-        witness.observe(millis(), it.by(), ReputationEvent.of(it), 1);
+        reporter.observe(millis(), it.by(), ReputationEvent.of(it), 1);
         accusedFalsely.add(it.by());
       } else if (effect instanceof Effect.PeerFailed it) {
-        witness.observe(millis(), it.peer(), ReputationEvent.CONFIRMED_FAILED, 1);
+        reporter.observe(millis(), it.peer(), ReputationEvent.CONFIRMED_FAILED, 1);
       }
     }
 

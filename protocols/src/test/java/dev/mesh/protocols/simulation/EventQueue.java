@@ -5,7 +5,8 @@ import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 
 /**
- * Virtual time: runs scheduled actions in the order of their times. Actions with the same time run in the order in which they were scheduled.
+ * Virtual time: runs scheduled actions in the order of their times. Actions with the same time run
+ * in the order in which they were scheduled.
  */
 public final class EventQueue {
   private record Event(long at, long sequence, Runnable action) {}

@@ -167,9 +167,9 @@ class SmallMeshTest {
           mesh.run(32_000);
           assertEquals(Health.UP, mesh.health(4, 0));
           assertEquals(0, mesh.failures(), "it condemns nobody when it wakes");
-          long condemned =
-              mesh.declared.stream().filter(Effect.Condemned.class::isInstance).count();
-          assertEquals(1, condemned, mesh.declared.toString());
+          long declaredFailed =
+              mesh.declared.stream().filter(Effect.FailureRefuted.class::isInstance).count();
+          assertEquals(1, declaredFailed, mesh.declared.toString());
         });
   }
 

@@ -10,9 +10,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A human-readable scenario that a test replays. The file holds commands (lines that begin with {@code
- * >}) and, under each, what the peers then do. With {@code -Dmesh.transcripts.rewrite=true}, the
- * test rewrites the file with what the peers do now: review the diff before you commit it.
+ * A human-readable scenario that a test replays. The file holds commands (lines that begin with
+ * {@code >}) and, under each, what the peers then do. With {@code -Dmesh.transcripts.rewrite=true},
+ * the test rewrites the file with what the peers do now: review the diff before you commit it.
  */
 public final class Transcript {
   private static final Path FOLDER =

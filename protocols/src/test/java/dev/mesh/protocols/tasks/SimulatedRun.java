@@ -18,7 +18,8 @@ import java.util.Set;
 
 /**
  * One run of a handler in the simulation. Some tasks have steps, sleep, and wait for a signal.
- * Checks that a step begins only when the previous step is stored, and that a stored step never runs again.
+ * Checks that a step begins only when the previous step is stored, and that a stored step never
+ * runs again.
  */
 final class SimulatedRun {
   static final String SIGNAL = "go";
@@ -117,7 +118,10 @@ final class SimulatedRun {
     }
   }
 
-  /** Checks that this step is not stored yet and that all earlier steps are. Skips the check if the task has been awarded again: this run may not know that yet, and its steps do not count. */
+  /**
+   * Checks that this step is not stored yet and that all earlier steps are. Skips the check if the
+   * task has been awarded again: this run may not know that yet, and its steps do not count.
+   */
   private void checkOrder(String name) {
     Optional<TaskRecord> task =
         host.ledger().openTask(award.id()).filter(it -> it.accepts(award.token()));

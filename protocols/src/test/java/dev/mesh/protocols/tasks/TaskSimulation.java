@@ -33,7 +33,8 @@ import java.util.stream.Collectors;
 /**
  * A simulated mesh with a ledger, on one thread and in virtual time. Messages are lost, duplicated
  * and delayed, peers crash and restart from their last checkpoints, and the leader changes. An
- * entry is committed a little after its proposal, unless the leader has changed. The tasks and their invariants are in {@link TaskWorkload}.
+ * entry is committed a little after its proposal, unless the leader has changed. The tasks and
+ * their invariants are in {@link TaskWorkload}.
  */
 final class TaskSimulation {
   private static final DeskSettings SETTINGS =
@@ -43,7 +44,8 @@ final class TaskSimulation {
    * A message from a peer to the leader, or back.
    *
    * @param term the term of that leader
-   * @param incarnation the incarnation of the receiver; a message for an earlier incarnation is lost
+   * @param incarnation the incarnation of the receiver; a message for an earlier incarnation is
+   *     lost
    */
   private record Message(long term, long incarnation, Object what) {}
 

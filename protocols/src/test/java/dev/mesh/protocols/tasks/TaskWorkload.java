@@ -87,7 +87,8 @@ final class TaskWorkload {
   }
 
   /**
-   * Records an answer, and checks the result if there is one. A task that the answer reports as accepted must end eventually. If the task has failed, sometimes returns a call that retries it.
+   * Records an answer, and checks the result if there is one. A task that the answer reports as
+   * accepted must end eventually. If the task has failed, sometimes returns a call that retries it.
    */
   Optional<Call> answered(Answer answer, boolean isFinal) {
     String id = calls.get(answer.call());
@@ -118,7 +119,10 @@ final class TaskWorkload {
     return new Call.Claim(number, program, wanted, draws.below(500), true, false);
   }
 
-  /** Closes the unused sessions of the program outside the mesh. Returns the sessions that have ended but are still in use. */
+  /**
+   * Closes the unused sessions of the program outside the mesh. Returns the sessions that have
+   * ended but are still in use.
+   */
   Set<String> endedSessions(Desk.Sessions sessions, long now) {
     sessions.unused().forEach(session -> sessionEnds.put(session, now));
     return sessions.inUse().stream()

@@ -48,7 +48,10 @@ record Failure(URI peer, Reason reason, String why, String remedy) {
     return new ClientException(reason, remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy);
   }
 
-  /** Combines the failures of all peers. If some peer answered, the exception gets the {@link Reason} of that peer's failure. */
+  /**
+   * Combines the failures of all peers. If some peer answered, the exception gets the {@link
+   * Reason} of that peer's failure.
+   */
   static ClientException together(List<Failure> failures) {
     Failure main =
         failures.stream().filter(it -> it.remedy().isEmpty()).findFirst().orElse(failures.get(0));

@@ -31,7 +31,9 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unavailable, the client tries the next peer. It keeps trying until the retry time-out ({@code patience}) expires.
+ * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unavailable,
+ * the client tries the next peer. It keeps trying until the retry time-out ({@code retryTimeout})
+ * expires.
  *
  * <p>Requests must therefore be safe to repeat. Submitting a task is safe to repeat, because the
  * client chooses the id. For other writes use {@link #write}. Failures are {@link ClientException}s
@@ -51,28 +53,32 @@ public final class MeshClient {
 
   private final List<URI> peers;
   private final Optional<String> token;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final Duration answerTimeout;
   private final AtomicInteger current = new AtomicInteger();
 
-  /** Whether a peer has ever answered. Until then, each peer is tried only once, because a failure probably means a wrong address. */
+  /**
+   * Whether a peer has ever answered. Until then, each peer is tried only once, because a failure
+   * probably means a wrong address.
+   */
   private volatile boolean reached;
 
   private final HttpClient http;
 
   /**
    * @param peers at least one
-   * @param patience how long to retry while no peer can answer; applies only after some peer has answered this client
+   * @param retryTimeout how long to retry while no peer can answer; applies only after some peer
+   *     has answered this client
    */
-  public MeshClient(List<URI> peers, Credentials credentials, Duration patience) {
-    this(peers, credentials, patience, ANSWER_TIMEOUT);
+  public MeshClient(List<URI> peers, Credentials credentials, Duration retryTimeout) {
+    this(peers, credentials, retryTimeout, ANSWER_TIMEOUT);
   }
 
   /**
    * @param answerTimeout how long to wait for each answer before another peer is asked
    */
   public MeshClient(
-      List<URI> peers, Credentials credentials, Duration patience, Duration answerTimeout) {
+      List<URI> peers, Credentials credentials, Duration retryTimeout, Duration answerTimeout) {
     HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -82,7 +88,7 @@ public final class MeshClient {
     this.answerTimeout = answerTimeout;
     this.peers = List.copyOf(peers);
     this.token = credentials.token();
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
   }
 
   public JsonNode get(String path) {
@@ -239,7 +245,7 @@ public final class MeshClient {
       current.compareAndSet(peer, (peer + 1) % peers.size());
       round.add(failure);
       if (round.size() == peers.size()) {
-        if (!reached || System.nanoTime() - start >= patience.toNanos()) {
+        if (!reached || System.nanoTime() - start >= retryTimeout.toNanos()) {
           throw Failure.together(round);
         }
         round.clear();
@@ -285,7 +291,8 @@ public final class MeshClient {
   }
 
   /**
-   * Returns whether a peer says that a write had no effect. An error in another format, for example from a proxy, leaves the outcome unknown.
+   * Returns whether a peer says that a write had no effect. An error in another format, for example
+   * from a proxy, leaves the outcome unknown.
    */
   private static boolean hadNoEffect(JsonNode problem) {
     return problem.path("outcomeKnown").asBoolean(problem.has("error"));

@@ -19,16 +19,16 @@ import java.util.stream.Stream;
  * Thread-safe.
  */
 public record RemoteMesh(MeshClient client) {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
   private static final Set<String> OPEN = Set.of("queued", "awarded", "running");
 
   /**
-   * Creates a client that tries these peers one after the other and sends no access token. For a secure mesh, give a {@link MeshClient} to the
-   * constructor.
+   * Creates a client that tries these peers one after the other and sends no access token. For a
+   * secure mesh, give a {@link MeshClient} to the constructor.
    */
   public static RemoteMesh at(String... urls) {
     return new RemoteMesh(
-        new MeshClient(Stream.of(urls).map(URI::create).toList(), Credentials.NONE, PATIENCE));
+        new MeshClient(Stream.of(urls).map(URI::create).toList(), Credentials.NONE, RETRY_TIMEOUT));
   }
 
   /** Submits a task, and returns its id once a majority has stored it. */
@@ -53,7 +53,7 @@ public record RemoteMesh(MeshClient client) {
     for (Duration rest = timeout;
         !rest.isNegative();
         rest = timeout.minusNanos(System.nanoTime() - startNanos)) {
-      Duration wait = Collections.min(List.of(rest, PATIENCE));
+      Duration wait = Collections.min(List.of(rest, RETRY_TIMEOUT));
       JsonNode task = client.get("/v1/tasks/" + Urls.encode(id) + "?wait=" + wait, wait);
       if (!OPEN.contains(task.path("status").asText())) {
         return resultOf(task);

@@ -17,7 +17,8 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Sends commands to a {@link BenchServer} in a closed loop over one connection: each answer
- * triggers the next command. Used by one thread. Only the connection's event loop accesses the counters.
+ * triggers the next command. Used by one thread. Only the connection's event loop accesses the
+ * counters.
  */
 final class BenchClient implements AutoCloseable {
   private static final int SIGNIFICANT_DIGITS = 3;
@@ -90,8 +91,7 @@ final class BenchClient implements AutoCloseable {
       send(context, number, now);
     }
 
-    @SuppressWarnings(
-        "FutureReturnValueIgnored") // a failed send shows up as a missing answer
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed send shows up as a missing answer
     private void send(ChannelHandlerContext context, int number, long now) {
       sentAt[number] = now;
       ByteBuf request = context.alloc().buffer(BenchServer.REQUEST_HEADER + payload.length);

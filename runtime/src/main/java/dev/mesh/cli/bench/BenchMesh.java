@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The peers of a benchmark, each in a separate process. Gives access to each peer's {@link BenchServer}. */
+/**
+ * The peers of a benchmark, each in a separate process. Gives access to each peer's {@link
+ * BenchServer}.
+ */
 final class BenchMesh implements AutoCloseable {
   static final int REPLICAS = 3;
 
@@ -34,7 +37,10 @@ final class BenchMesh implements AutoCloseable {
   private static final int ANSWER_MILLIS = 2000;
   private static final long POLL_MILLIS = 20;
 
-  /** Turns the execution log off, because logging a task's start costs as much as running a small task. */
+  /**
+   * Turns the execution log off, because logging a task's start costs as much as running a small
+   * task.
+   */
   private static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
 
   /** Each peer writes the port of its {@link BenchServer} to a file here. */
@@ -114,7 +120,10 @@ final class BenchMesh implements AutoCloseable {
     return mesh;
   }
 
-  /** Finds a peer that carries out requests. In the counter benchmark, that peer is the group's leader. */
+  /**
+   * Finds a peer that carries out requests. In the counter benchmark, that peer is the group's
+   * leader.
+   */
   int awaitServingPeer() {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_TIMEOUT.toNanos()) {

@@ -24,7 +24,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code mesh bench restart}: measures the longest time that a client waits during a rolling
- * restart. Restarts three peers in turn with SIGTERM, each as soon as {@code mesh status} reports that a peer can safely stop. Meanwhile, clients send requests to the other two peers.
+ * restart. Restarts three peers in turn with SIGTERM, each as soon as {@code mesh status} reports
+ * that a peer can safely stop. Meanwhile, clients send requests to the other two peers.
  */
 @Command(
     name = "restart",

@@ -9,7 +9,8 @@ import java.util.Map;
 /**
  * The result of a benchmark, printed as one line.
  *
- * @param durability what the acknowledgement of an operation guarantees, such as an fsync at a majority
+ * @param durability what the acknowledgement of an operation guarantees, such as an fsync at a
+ *     majority
  * @param costs further measurements by name
  */
 record BenchResult(

@@ -14,13 +14,17 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
 
-/** Reports how soon a simulated mesh detected failures, how often it raised false alarms, and what the detection cost. */
+/**
+ * Reports how soon a simulated mesh detected failures, how often it raised false alarms, and what
+ * the detection cost.
+ */
 record DetectionReport(DetectionFigures figures) {
   private static final int PEERS_PER_CRASH = 100;
   private static final int MAX_CRASHES = 20;
 
   /**
-   * The simulated time without crashes, summed over all peers. A larger mesh is therefore simulated for a shorter time, which limits the benchmark's run time.
+   * The simulated time without crashes, summed over all peers. A larger mesh is therefore simulated
+   * for a shorter time, which limits the benchmark's run time.
    */
   private static final long QUIET_PEER_SECONDS = 60_000;
 

@@ -34,7 +34,7 @@ final class FailoverRun {
    */
   private static final String TASK_TIME = "PT12S";
 
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final long POLL_MILLIS = 50;
   private static final int LOAD_BATCH = 20;
   private static final long LOAD_PAUSE_MILLIS = 100;
@@ -57,9 +57,9 @@ final class FailoverRun {
     this.victim = run % mesh.size();
     List<URI> others = new ArrayList<>(mesh.urls());
     URI victimUrl = others.remove(victim);
-    this.client = new MeshClient(others, Credentials.NONE, PATIENCE);
+    this.client = new MeshClient(others, Credentials.NONE, TIMEOUT);
     this.victimId =
-        new MeshClient(List.of(victimUrl), Credentials.NONE, PATIENCE)
+        new MeshClient(List.of(victimUrl), Credentials.NONE, TIMEOUT)
             .get("/v1/health")
             .path("peer")
             .asText();
@@ -94,7 +94,7 @@ final class FailoverRun {
       } else {
         mesh.start(victim);
       }
-      mesh.awaitReady(PATIENCE);
+      mesh.awaitReady(TIMEOUT);
       double seconds = Duration.between(failedAt, last).toMillis() / 1e3;
       return new Outcome(seconds, lost.size(), acceptedTwice(ids));
     } finally {
@@ -176,9 +176,9 @@ final class FailoverRun {
     long start = System.nanoTime();
     for (String id : ids) {
       while (!goal.isReached(client.get("/v1/tasks/" + id))) {
-        if (System.nanoTime() - start > PATIENCE.toNanos()) {
+        if (System.nanoTime() - start > TIMEOUT.toNanos()) {
           throw new CliException(
-              ExitCode.TIMED_OUT, "task %s took longer than %s".formatted(id, PATIENCE));
+              ExitCode.TIMED_OUT, "task %s took longer than %s".formatted(id, TIMEOUT));
         }
         Pause.millis(POLL_MILLIS);
       }

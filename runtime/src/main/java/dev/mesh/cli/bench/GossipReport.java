@@ -42,7 +42,10 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
     return Math.log(peers) / Math.log(2);
   }
 
-  /** Returns the upper bound on the rounds that an update needs to reach all peers, if no message is lost. */
+  /**
+   * Returns the upper bound on the rounds that an update needs to reach all peers, if no message is
+   * lost.
+   */
   private double bound() {
     return BOUND_FACTOR * log2() + BOUND_ROUNDS;
   }

@@ -26,7 +26,7 @@ final class RestartLoad implements AutoCloseable {
 
   private static final int CLIENTS = 2;
   private static final long PAUSE_MILLIS = 5;
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(1);
 
   /** The kinds of operations. */
   enum Kind {
@@ -61,7 +61,7 @@ final class RestartLoad implements AutoCloseable {
 
   /** Sends all following operations to these peers only. */
   void useOnly(List<URI> peers) {
-    client = new MeshClient(peers, Credentials.NONE, PATIENCE);
+    client = new MeshClient(peers, Credentials.NONE, RETRY_TIMEOUT);
   }
 
   void start() {
@@ -99,7 +99,7 @@ final class RestartLoad implements AutoCloseable {
         String id = "restart-" + number;
         ObjectNode task = Console.MAPPER.createObjectNode().put("id", id).put("kind", "echo");
         current.post("/v1/tasks", task.put("payload", "hello"));
-        while (!TaskText.hasEnded(current.get("/v1/tasks/" + id + "?wait=PT20S", PATIENCE))) {
+        while (!TaskText.hasEnded(current.get("/v1/tasks/" + id + "?wait=PT20S", RETRY_TIMEOUT))) {
           Pause.millis(PAUSE_MILLIS);
         }
       }
@@ -120,7 +120,7 @@ final class RestartLoad implements AutoCloseable {
     ended.set(true);
     for (Thread thread : threads) {
       try {
-        thread.join(PATIENCE.toMillis());
+        thread.join(RETRY_TIMEOUT.toMillis());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

@@ -13,7 +13,9 @@ final class SteadyRun {
   private static final int MAX_STEPS = 24;
 
   /**
-   * The peers are warm after this many consecutive warm-up steps without an improvement. An improvement means that the rate or the 99th percentile got better by the factor {@link #BETTER}.
+   * The peers are warm after this many consecutive warm-up steps without an improvement. An
+   * improvement means that the rate or the 99th percentile got better by the factor {@link
+   * #BETTER}.
    */
   private static final int STEADY_STEPS = 3;
 

@@ -69,16 +69,16 @@ public final class ClientOptions {
     return client(Duration.ZERO);
   }
 
-  /** Returns a client that retries for {@code patience} while no peer can answer. */
-  public MeshClient client(Duration patience) {
-    return new MeshClient(peers(), credentials(), patience);
+  /** Returns a client that retries for {@code retryTimeout} while no peer can answer. */
+  public MeshClient client(Duration retryTimeout) {
+    return new MeshClient(peers(), credentials(), retryTimeout);
   }
 
   /**
    * Returns a client that asks the next peer if one does not answer within {@code answerTimeout}.
    */
-  public MeshClient client(Duration patience, Duration answerTimeout) {
-    return new MeshClient(peers(), credentials(), patience, answerTimeout);
+  public MeshClient client(Duration retryTimeout, Duration answerTimeout) {
+    return new MeshClient(peers(), credentials(), retryTimeout, answerTimeout);
   }
 
   private List<URI> peers() {

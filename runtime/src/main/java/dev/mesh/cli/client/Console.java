@@ -49,6 +49,11 @@ public final class Console {
     return live;
   }
 
+  /** Returns whether nobody reads the result any more, for example because a pipe has ended. */
+  public boolean isClosed() {
+    return out.checkError();
+  }
+
   /** Prints a line of the result. */
   public synchronized void print(String line) {
     erase();

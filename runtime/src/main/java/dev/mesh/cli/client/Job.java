@@ -28,8 +28,7 @@ import java.util.stream.Collectors;
  *
  * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open at once. The client
  * chooses their ids, so it can safely repeat a submission whose outcome is unknown. Tasks that the
- * mesh cannot accept at the moment are submitted again until the retry time-out ({@code patience})
- * expires.
+ * mesh cannot accept at the moment are submitted again until the retry time-out expires.
  */
 public final class Job {
   /** Receives the outcome of each task, on several threads. */
@@ -74,7 +73,7 @@ public final class Job {
       Set.of("too-much", "read-only", "unavailable", "starting", "internal");
 
   private final MeshClient client;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final Listener listener;
   private final int batchTasks;
   private final Optional<ReportOrder> order;
@@ -92,19 +91,19 @@ public final class Job {
   private final AtomicReference<RuntimeException> failure = new AtomicReference<>();
 
   /**
-   * @param client must have the same {@code patience}
+   * @param client must have the same {@code retryTimeout}
    */
-  public Job(MeshClient client, Duration patience, Listener listener, Mode mode) {
+  public Job(MeshClient client, Duration retryTimeout, Listener listener, Mode mode) {
     this.client = client;
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
     this.listener = listener;
     this.batchTasks = mode.oneByOne() ? 1 : BATCH_TASKS;
     this.order = mode.inOrder() ? Optional.of(new ReportOrder()) : Optional.empty();
   }
 
   /** Creates a job that submits tasks in batches and reports their ends as they come. */
-  public Job(MeshClient client, Duration patience, Listener listener) {
-    this(client, patience, listener, new Mode(false, false));
+  public Job(MeshClient client, Duration retryTimeout, Listener listener) {
+    this(client, retryTimeout, listener, new Mode(false, false));
   }
 
   /**
@@ -157,7 +156,9 @@ public final class Job {
   }
 
   /**
-   * Cancels the tasks that have not ended, and submits no more. Call this method only when the process is exiting, because {@link #run} may never return afterwards. May be called from any thread.
+   * Cancels the tasks that have not ended, and submits no more. Call this method only when the
+   * process is exiting, because {@link #run} may never return afterwards. May be called from any
+   * thread.
    *
    * @return the number of cancellations that the mesh confirmed in time
    */
@@ -226,7 +227,8 @@ public final class Job {
   }
 
   /**
-   * Checks that the job is still polling its tasks. Call this method regularly while waiting for tasks to end.
+   * Checks that the job is still polling its tasks. Call this method regularly while waiting for
+   * tasks to end.
    *
    * @throws ClientException if the job has given up, for example because no peer answers
    */
@@ -243,7 +245,7 @@ public final class Job {
     while (!left.isEmpty()) {
       List<ObjectNode> tasks = left;
       List<JsonNode> answers = submit(() -> client.postLines("/v1/tasks", tasks));
-      boolean mayRetry = System.nanoTime() - start < patience.toNanos();
+      boolean mayRetry = System.nanoTime() - start < retryTimeout.toNanos();
       List<ObjectNode> retried = new ArrayList<>();
       for (int i = 0; i < answers.size(); i++) {
         if (mayRetry && RETRIED_ERRORS.contains(answers.get(i).path("error").asText())) {

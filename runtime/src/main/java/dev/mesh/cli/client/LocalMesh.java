@@ -51,7 +51,8 @@ public final class LocalMesh {
   }
 
   /**
-   * Prepares peers like the other constructor. If {@code command} starts secure peers, {@code credentials} must contain the keys to connect to them.
+   * Prepares peers like the other constructor. If {@code command} starts secure peers, {@code
+   * credentials} must contain the keys to connect to them.
    */
   public LocalMesh(
       List<String> command,
@@ -236,7 +237,8 @@ public final class LocalMesh {
   }
 
   /**
-   * Freezes a peer with SIGSTOP. The peer does nothing until {@link #resume}, but keeps its connections.
+   * Freezes a peer with SIGSTOP. The peer does nothing until {@link #resume}, but keeps its
+   * connections.
    */
   public synchronized void freeze(int index) {
     signal(index, "STOP");

@@ -5,8 +5,8 @@ import java.util.Locale;
 import java.util.OptionalInt;
 
 /**
- * Shows the progress of a job on a terminal: {@code [####----] 512 of 1000, 3 failed, 85/s, 6s left}.
- * Thread-safe.
+ * Shows the progress of a job on a terminal: {@code [####----] 512 of 1000, 3 failed, 85/s, 6s
+ * left}. Thread-safe.
  */
 public final class Progress {
   private static final int BAR_CHARS = 30;

@@ -51,6 +51,17 @@ public final class TaskText {
     return task.path("error").asText(task.path("why").asText(status(task)));
   }
 
+  /** Returns the status of a task with its reason, in one line. */
+  public static String explain(JsonNode task) {
+    String place = task.has("peer") ? " at " + task.path("peer").asText() : "";
+    String reason = task.path("why").asText(task.path("error").asText());
+    String caveat =
+        task.path("stale").asBoolean()
+            ? " (may be out of date: this peer reaches no majority)"
+            : "";
+    return status(task) + place + (reason.isEmpty() ? "" : ": " + reason) + caveat;
+  }
+
   public static String orDash(JsonNode value) {
     String text = value.asText();
     return text.isEmpty() ? "-" : text;

@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /** A session that a command opens over HTTP, and renews on a thread of its own. Thread-safe. */
 final class ClientSession implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
   private final MeshClient client;
@@ -46,7 +46,7 @@ final class ClientSession implements AutoCloseable {
   static ClientSession open(ClientOptions mesh, String owner, Optional<Duration> timeout) {
     ObjectNode wanted = Console.MAPPER.createObjectNode().put("owner", owner);
     timeout.ifPresent(it -> wanted.put("timeout", it.toString()));
-    MeshClient client = mesh.client(PATIENCE, ANSWER_TIMEOUT);
+    MeshClient client = mesh.client(RETRY_TIMEOUT, ANSWER_TIMEOUT);
     SessionLease.Moment sentAt = SessionClock.now();
     ClientSession session =
         new ClientSession(mesh, client.post("/v1/sessions", () -> wanted, ANSWER_TIMEOUT), sentAt);

@@ -83,7 +83,8 @@ public final class LockCommand implements Callable<Integer> {
       names = "--wait",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "Fail if the lock is not acquired within this time. Default: wait until the lock is free.")
+      description =
+          "Fail if the lock is not acquired within this time. Default: wait until the lock is free.")
   private Duration wait;
 
   @Option(
@@ -201,7 +202,10 @@ public final class LockCommand implements Callable<Integer> {
     return process.exitValue();
   }
 
-  /** Asks the command to exit. If the command is still running after {@code millis}, kills it and all its child processes. */
+  /**
+   * Asks the command to exit. If the command is still running after {@code millis}, kills it and
+   * all its child processes.
+   */
   private static void stop(Process process, long millis) {
     List<ProcessHandle> all = new ArrayList<>(List.of(process.toHandle()));
     process.descendants().forEach(all::add);

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
             + " words, compare their results with a plain count, and stop them.")
 public final class DemoCommand implements Callable<Integer> {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(90);
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_PEERS = 9;
 
   /** The demo ends before the optimizing compiler would pay off. */
@@ -133,10 +133,10 @@ public final class DemoCommand implements Callable<Integer> {
   /** Runs all tasks and returns how many seconds that took. */
   private static double runTasks(Console console, LocalMesh mesh, DemoJob job, DemoTally tally) {
     long start = System.nanoTime();
-    MeshClient client = new MeshClient(mesh.urls(), Credentials.NONE, PATIENCE);
+    MeshClient client = new MeshClient(mesh.urls(), Credentials.NONE, RETRY_TIMEOUT);
     try (DemoProgress progress = new DemoProgress(console, job.size(), tally)) {
       progress.start();
-      new Job(client, PATIENCE, tally).run(job.tasks());
+      new Job(client, RETRY_TIMEOUT, tally).run(job.tasks());
     }
     return (System.nanoTime() - start) / 1e9;
   }

@@ -89,8 +89,8 @@ final class DemoJob {
   }
 
   /**
-   * Computes the expected results on this thread, and compares the tasks' results with them. Ignores tasks without a
-   * result.
+   * Computes the expected results on this thread, and compares the tasks' results with them.
+   * Ignores tasks without a result.
    *
    * @param results the results by task id
    * @return a line for each wrong result

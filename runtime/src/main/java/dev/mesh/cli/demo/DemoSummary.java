@@ -37,7 +37,8 @@ record DemoSummary(
   }
 
   /**
-   * Returns 0 if all tasks completed, 5 if some failed, and 1 if a task is lost or a result is wrong.
+   * Returns 0 if all tasks completed, 5 if some failed, and 1 if a task is lost or a result is
+   * wrong.
    */
   int exitCode() {
     if (counts.lost() > 0 || !verified) {

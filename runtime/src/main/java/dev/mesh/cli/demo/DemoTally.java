@@ -56,13 +56,13 @@ final class DemoTally implements Job.Listener {
       results.put(id, TaskText.result(task));
       shares.merge(task.path("peer").asText(), 1, Integer::sum);
     }
-    if (isHalf(id)) {
+    if (countEnded(id)) {
       atHalf.run();
     }
   }
 
   /** Counts an ended task, and returns whether half of the tasks have now ended. */
-  private synchronized boolean isHalf(String id) {
+  private synchronized boolean countEnded(String id) {
     return ended.add(id) && ended.size() == half;
   }
 

@@ -17,7 +17,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh doctor}: checks whether this machine can run a peer. Takes the same options as {@code mesh up}.
+ * {@code mesh doctor}: checks whether this machine can run a peer. Takes the same options as {@code
+ * mesh up}.
  */
 @Command(
     name = "doctor",

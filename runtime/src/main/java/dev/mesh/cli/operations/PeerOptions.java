@@ -109,7 +109,8 @@ public final class PeerOptions {
 
   @Option(
       names = "--witness",
-      description = "Vote and keep data, but run no tasks. Useful as a small third peer if you have only two large machines.")
+      description =
+          "Vote and keep data, but run no tasks. Useful as a small third peer if you have only two large machines.")
   private boolean witness;
 
   public String name() {
@@ -167,7 +168,10 @@ public final class PeerOptions {
     return value;
   }
 
-  /** Refuses an empty key file name, which would turn security off. An unset shell variable can cause such a name. */
+  /**
+   * Refuses an empty key file name, which would turn security off. An unset shell variable can
+   * cause such a name.
+   */
   private String checkKeys() {
     if (keys != null && keys.isEmpty()) {
       throw wrongUsage("--secure names no file; give one from 'mesh keys issue'");

@@ -26,7 +26,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "A backup, or the folder given to 'mesh backup'. From that folder, the newest backup is used.")
+      description =
+          "A backup, or the folder given to 'mesh backup'. From that folder, the newest backup is used.")
   private Path folder;
 
   @Option(

@@ -39,7 +39,9 @@ import org.bouncycastle.util.IPAddress;
 record Authority(KeyFile keys) {
   private static final Duration LIFETIME = Duration.ofDays(20 * 365);
 
-  /** Certificates are backdated by this much, so that machines whose clocks are behind accept them. */
+  /**
+   * Certificates are backdated by this much, so that machines whose clocks are behind accept them.
+   */
   private static final Duration BACKDATING = Duration.ofDays(1);
 
   private static final int SERIAL_BITS = 127;

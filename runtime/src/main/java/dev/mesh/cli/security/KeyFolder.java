@@ -54,8 +54,8 @@ public record KeyFolder(Path path) {
   }
 
   /**
-   * Makes the key file of a peer. The certificate is valid for {@code name}, {@code hosts} and loopback
-   * addresses.
+   * Makes the key file of a peer. The certificate is valid for {@code name}, {@code hosts} and
+   * loopback addresses.
    */
   public Path issue(String name, List<String> hosts, Duration lifetime)
       throws GeneralSecurityException, IOException {
@@ -110,7 +110,10 @@ public record KeyFolder(Path path) {
     return file(name);
   }
 
-  /** Writes a key file atomically. The file is created as a temporary file, so only its owner can read it. */
+  /**
+   * Writes a key file atomically. The file is created as a temporary file, so only its owner can
+   * read it.
+   */
   private void writeSecret(Path file, KeyFile keys) throws GeneralSecurityException, IOException {
     Path draft = Files.writeString(Files.createTempFile(path, "new-", ".tmp"), keys.toPem());
     Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);

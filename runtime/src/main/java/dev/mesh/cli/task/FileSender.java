@@ -20,8 +20,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Copies the input files of tasks into the shared memory, for {@code mesh run --send}. Each file is stored as chunks in a separate namespace. The peer that runs the task reads the chunks from there.
- * Thread-safe.
+ * Copies the input files of tasks into the shared memory, for {@code mesh run --send}. Each file is
+ * stored as chunks in a separate namespace. The peer that runs the task reads the chunks from
+ * there. Thread-safe.
  */
 final class FileSender {
   private static final int CHUNK_BYTES = 192 * 1024;
@@ -55,7 +56,8 @@ final class FileSender {
   }
 
   /**
-   * Sends the file of a task, and names it in the task's payload. Waits until the file fits within {@link #MAX_CHUNKS}.
+   * Sends the file of a task, and names it in the task's payload. Waits until the file fits within
+   * {@link #MAX_CHUNKS}.
    *
    * @param whileWaiting called now and then during the wait; may throw to end the wait
    */

@@ -82,7 +82,9 @@ final class Inputs implements AutoCloseable {
   }
 
   /**
-   * Reads one task from each line of a file. Checks all lines before the first task runs. This early check is skipped for a pipe and for standard input ({@code -}), which can be read only once.
+   * Reads one task from each line of a file. Checks all lines before the first task runs. This
+   * early check is skipped for a pipe and for standard input ({@code -}), which can be read only
+   * once.
    */
   @SuppressWarnings("StreamResourceLeak") // close() closes the returned stream
   static Inputs file(String name) {

@@ -143,7 +143,10 @@ public final class RunCommand implements Callable<Integer> {
     return report.failures() == 0 ? ExitCode.DONE : ExitCode.SOME_FAILED;
   }
 
-  /** Asks a peer to record the job's beginning or end, and to run the matching hook from {@code mesh.hooks}. */
+  /**
+   * Asks a peer to record the job's beginning or end, and to run the matching hook from {@code
+   * mesh.hooks}.
+   */
   private void mark(MeshClient client, String name, String moment) {
     JsonNode record =
         client.post(

@@ -103,7 +103,9 @@ final class RunReport implements Job.Listener {
     progress.update(done.incrementAndGet(), failures.get());
   }
 
-  /** Prints the result. A command's standard error is written to the standard error of this process. */
+  /**
+   * Prints the result. A command's standard error is written to the standard error of this process.
+   */
   private void printResult(JsonNode task) {
     Optional<JsonNode> output = TaskText.commandOutput(task);
     String result =

@@ -56,7 +56,8 @@ public final class ScheduleCommand implements Runnable {
           String missed,
       @Option(
               names = "--overlap",
-              description = "Whether a run starts while an earlier run has not ended: allow (the default) or skip.")
+              description =
+                  "Whether a run starts while an earlier run has not ended: allow (the default) or skip.")
           String overlap,
       @Option(names = "--retries", description = "How often to retry after a failure, 0 to 100.")
           Integer retries,

@@ -14,7 +14,8 @@ import picocli.CommandLine.Parameters;
     name = "signal",
     mixinStandardHelpOptions = true,
     description =
-        "Send a signal to a task. The signal is kept until the task's handler asks for it. Only" + " the first value sent under each name counts.")
+        "Send a signal to a task. The signal is kept until the task's handler asks for it. Only"
+            + " the first value sent under each name counts.")
 public final class SignalCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 

@@ -1,8 +1,11 @@
 package dev.mesh.cli.task;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.Urls;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -31,12 +34,24 @@ public final class TaskCommand implements Callable<Integer> {
               + " expired, 4: not ended yet.")
   private Duration wait;
 
+  @Option(
+      names = "--why",
+      description = "Print one line: why the task waits, where it runs, or how it has ended.")
+  private boolean why;
+
   @Override
   public Integer call() {
-    if (wait != null) {
+    if (wait != null && why) {
+      throw CliException.wrongUsage("--why does not wait; leave out --why or --wait");
+    } else if (wait != null) {
       return WaitForEnd.awaitAndPrint(mesh, id, wait);
     }
-    WaitForEnd.print(mesh, mesh.client().get("/v1/tasks/" + Urls.encode(id)));
+    JsonNode task = mesh.client().get("/v1/tasks/" + Urls.encode(id));
+    if (why) {
+      mesh.print(task, TaskText.explain(task));
+    } else {
+      WaitForEnd.print(mesh, task);
+    }
     return ExitCode.DONE;
   }
 }

@@ -136,7 +136,9 @@ public final class DecisionService implements Decisions {
         deadline.toEpochMilli());
   }
 
-  /** Returns the registered peers except the witness peers, because nobody would cast a vote there. */
+  /**
+   * Returns the registered peers except the witness peers, because nobody would cast a vote there.
+   */
   private Set<PeerId> workingPeers() {
     Map<PeerId, Directory.PeerEntry> peers = new HashMap<>(peer.directory().peers());
     peers.values().removeIf(it -> it.zone().equals(Directory.WITNESS_ZONE));

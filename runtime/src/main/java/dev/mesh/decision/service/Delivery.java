@@ -14,7 +14,6 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TypedHandler;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,14 +23,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Carries approved decisions out. A decision becomes a task, so that it reaches one handler, and is tried again after a failure. Several peers may deliver the same decision: they all submit the
+ * Carries approved decisions out. A decision becomes a task, so that it reaches one handler, and is
+ * tried again after a failure. Several peers may deliver the same decision: they all submit the
  * same task. Thread-safe.
  */
 final class Delivery {
   private static final String KIND_PREFIX = "decision.";
 
   /** How long the task waits for a handler after the deadline of its decision. */
-  private static final Duration PATIENCE = Duration.ofDays(30);
+  private static final Duration RETRY_TIMEOUT = Duration.ofDays(30);
 
   /** The body of a {@link Decisions#TASK_ASSIGNMENT}. */
   record Assignment(String task, String peer) {}
@@ -62,7 +62,8 @@ final class Delivery {
   /**
    * Makes one attempt to deliver a decision, unless one is under way.
    *
-   * @param onDone receives a human-readable note on the outcome, unless the attempt has to be repeated
+   * @param onDone receives a human-readable note on the outcome, unless the attempt has to be
+   *     repeated
    */
   void deliver(Motion motion, Consumer<String> onDone) {
     if (underWay.add(motion.id())) {
@@ -83,11 +84,7 @@ final class Delivery {
 
   private static boolean isTemporary(Throwable failure) {
     return !(Failures.unwrap(failure) instanceof TasksException refusal)
-        || EnumSet.of(
-                TasksException.Code.TOO_MUCH,
-                TasksException.Code.READ_ONLY,
-                TasksException.Code.UNAVAILABLE)
-            .contains(refusal.code());
+        || refusal.code().isTemporary();
   }
 
   private static CompletionStage<String> submit(Tasks ready, Motion motion) {
@@ -95,7 +92,7 @@ final class Delivery {
         Task.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
             .id("decision:%s:%d".formatted(motion.id(), motion.proposedAtMillis()))
             .retries(Task.MAX_RETRIES)
-            .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(PATIENCE));
+            .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(RETRY_TIMEOUT));
     return ready.enqueue(task).thenApply(submitted -> "submitted as task " + task.id());
   }
 

@@ -65,7 +65,10 @@ final class GossipProtocol implements VotingProtocol {
         voting -> Optional.of(voting.propose(first, peer.registry().size())), ANSWER_TIMEOUT);
   }
 
-  /** Waits until the vote has reached the voter's teller (the only peer that accepts this voter's vote), and the teller's tally has come back. */
+  /**
+   * Waits until the vote has reached the voter's teller (the only peer that accepts this voter's
+   * vote), and the teller's tally has come back.
+   */
   @Override
   public CompletionStage<DecisionAnswer> vote(String id, String voter, boolean approves) {
     return find(id)

@@ -42,7 +42,8 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   sealed interface Command {}
 
   /**
-   * A call to {@link GossipVoting}. The actor repeats the call after each change, until there is an answer.
+   * A call to {@link GossipVoting}. The actor repeats the call after each change, until there is an
+   * answer.
    *
    * @param isOver says whether the caller has stopped waiting
    */
@@ -78,7 +79,8 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   private final List<Request<?>> requests = new ArrayList<>();
 
   /**
-   * The tallies of all peers in gossip, by key. Any peer may delete an obsolete tally, because the peer that wrote it may be dead.
+   * The tallies of all peers in gossip, by key. Any peer may delete an obsolete tally, because the
+   * peer that wrote it may be dead.
    */
   private final Map<String, Tally> spread = new HashMap<>();
 

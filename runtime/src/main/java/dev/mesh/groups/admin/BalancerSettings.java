@@ -11,7 +11,8 @@ import java.time.Duration;
  *     other peers
  * @param maxMoves the maximum number of groups that get a new copy at the same time
  * @param statusTimeout a group that has not sent its status within this time is skipped in this
- *     round. The time is long enough for a call to try a second replica, so that one silent replica does no harm
+ *     round. The time is long enough for a call to try a second replica, so that one silent replica
+ *     does no harm
  * @param transferPause how long the balancer waits after a leadership transfer before it transfers
  *     the same group again; a leader that must leave the group does not wait
  */

@@ -37,7 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryActor.class);
 
-  /** The default interval at which an unregistered peer compares its directory version with another peer's. */
+  /**
+   * The default interval at which an unregistered peer compares its directory version with another
+   * peer's.
+   */
   public static final Duration COMPARE_INTERVAL = Duration.ofSeconds(2);
 
   /**
@@ -56,8 +59,8 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
 
   /**
    * Brings another peer's version. A receiver with a newer version answers with an {@link Update}.
-   * A receiver with an older version answers with its own version number, so that the other peer sends the
-   * update.
+   * A receiver with an older version answers with its own version number, so that the other peer
+   * sends the update.
    */
   record Compare(long version, ActorRef<Command> replyTo) implements Command, WireMessage {}
 
@@ -71,7 +74,8 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
    * @param known the latest directory on this peer's disk
    * @param network the other peers
    * @param isLeader whether this peer leads group 0
-   * @param compareInterval the time between two version comparisons while this peer is not registered
+   * @param compareInterval the time between two version comparisons while this peer is not
+   *     registered
    * @param onChange called with each newer directory; it may wait for the disk
    */
   public record Environment(

@@ -4,18 +4,18 @@ import dev.mesh.groups.calls.GroupCall;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.raft.log.Membership;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -36,30 +36,21 @@ final class GroupInspector {
 
   /** Returns an overview of every group in the directory, in order. The stage never fails. */
   CompletionStage<List<GroupOverview>> inspect(Directory directory) {
-    List<CompletableFuture<GroupOverview>> groups = new ArrayList<>();
-    for (Map.Entry<GroupId, GroupEntry> group : directory.groups().entrySet()) {
-      groups.add(inspect(group.getKey(), group.getValue()));
-    }
-    return all(groups);
+    return Stages.each(directory.groups().entrySet(), it -> inspect(it.getKey(), it.getValue()));
   }
 
-  private CompletableFuture<GroupOverview> inspect(GroupId group, GroupEntry entry) {
+  private CompletionStage<GroupOverview> inspect(GroupId group, GroupEntry entry) {
     Membership members = entry.members();
-    List<CompletableFuture<Optional<GroupCall.ReplicaStatus>>> answers = new ArrayList<>();
-    for (List<PeerId> peers : List.of(members.voters(), members.learners())) {
-      for (PeerId peer : peers) {
-        answers.add(ask(group, peer).toCompletableFuture());
-      }
-    }
-    return all(answers)
+    List<PeerId> peers =
+        Stream.concat(members.voters().stream(), members.learners().stream()).toList();
+    return Stages.each(peers, peer -> ask(group, peer))
         .thenApply(
             replicas ->
                 GroupOverview.of(
                     group,
                     entry.name(),
                     members,
-                    replicas.stream().flatMap(Optional::stream).toList()))
-        .toCompletableFuture();
+                    replicas.stream().flatMap(Optional::stream).toList()));
   }
 
   /** Asks one replica. The result is empty if there is no answer in time. */
@@ -72,10 +63,5 @@ final class GroupInspector {
         .<GroupCall, GroupCall.ReplicaStatus>ask(
             replica.get(), replyTo -> new GroupCall.GetReplicaStatus(group, replyTo), answerTimeout)
         .handle((status, timeout) -> Optional.ofNullable(status));
-  }
-
-  private static <T> CompletionStage<List<T>> all(List<CompletableFuture<T>> stages) {
-    return CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new))
-        .thenApply(done -> stages.stream().map(CompletableFuture::join).toList());
   }
 }

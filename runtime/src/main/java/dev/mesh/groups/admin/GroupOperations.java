@@ -17,8 +17,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Shows operators the mesh's groups, and changes their members, from any peer. Changes are made as
- * asked, but the {@link ReplicaBalancer} later moves replicas to where the hash ring places them, so a change that contradicts the ring does not last. Stages fail with {@link GroupChangeException}, or with
- * {@link dev.mesh.persistence.ReplicatedLogException} if no majority answers. Thread-safe.
+ * asked, but the {@link ReplicaBalancer} later moves replicas to where the hash ring places them,
+ * so a change that contradicts the ring does not last. Stages fail with {@link
+ * GroupChangeException}, or with {@link dev.mesh.persistence.ReplicatedLogException} if no majority
+ * answers. Thread-safe.
  */
 public final class GroupOperations {
   /** How long to wait for the status of a peer or replica. */

@@ -23,7 +23,10 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * GroupChangeException}, or as {@link GroupAdmin} does. Thread-safe.
  */
 final class MembershipChanges {
-  /** How long a new member may take to catch up. Shorter than the time that clients wait for an answer. */
+  /**
+   * How long a new member may take to catch up. Shorter than the time that clients wait for an
+   * answer.
+   */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration CATCH_UP_INTERVAL = Duration.ofMillis(200);

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Tracks which peers are reachable, and how long the others have been unreachable. Every peer tracks this for
- * itself, so that a new leader of group 0 already knows how long each peer has been missing. Times
- * are milliseconds of the caller's monotonic clock. Not thread-safe.
+ * Tracks which peers are reachable, and how long the others have been unreachable. Every peer
+ * tracks this for itself, so that a new leader of group 0 already knows how long each peer has been
+ * missing. Times are milliseconds of the caller's monotonic clock. Not thread-safe.
  */
 final class PresenceTracker {
   private final PeerId self;

@@ -31,8 +31,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Sends each request about a group to the group's leader. It first asks the last known leader. A replica that does not lead names the new leader. If the replica knows no leader or does not answer, the
- * next voter is asked. This ends when a leader has answered, or after {@code
+ * Sends each request about a group to the group's leader. It first asks the last known leader. A
+ * replica that does not lead names the new leader. If the replica knows no leader or does not
+ * answer, the next voter is asked. This ends when a leader has answered, or after {@code
  * mesh.replication.call-timeout}.
  */
 public final class RemoteGroupAdmin implements GroupAdmin {

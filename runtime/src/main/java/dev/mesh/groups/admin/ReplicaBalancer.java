@@ -36,9 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the directory complete, and moves the replicas of all groups to where the hash ring places them. One
- * balancer runs at every peer. Only the balancer at the leader of group 0 acts; the others just track which
- * peers are reachable.
+ * Keeps the directory complete, and moves the replicas of all groups to where the hash ring places
+ * them. One balancer runs at every peer. Only the balancer at the leader of group 0 acts; the
+ * others just track which peers are reachable.
  *
  * <p>The balancer works in rounds, one at a time. A round does the first of these steps that is
  * needed:
@@ -64,12 +64,13 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
 
   /**
    * The ticks between two rounds while nothing seems to change. Such rounds are rare because each
-   * one queries all groups. They are still needed: an operator may add members to a group that has no replica here, and only a round notices such a change.
+   * one queries all groups. They are still needed: an operator may add members to a group that has
+   * no replica here, and only a round notices such a change.
    */
   private static final int TICKS_BETWEEN_QUIET_ROUNDS = 60;
 
   /** The pause after a round that has changed something, so that others can see the change. */
-  private static final Duration PAUSE_AFTER_CHANGE = Duration.ofMillis(50);
+  private static final Duration SHORT_PAUSE = Duration.ofMillis(50);
 
   public sealed interface Command {}
 
@@ -146,6 +147,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     this.presence = new PresenceTracker(environment.self(), settings.replaceAfter().toMillis());
     this.backoff = new Backoff(settings.transferPause().toMillis());
     timers.startTimerWithFixedDelay(Tick.REGULAR, settings.interval());
+    context.getSelf().tell(Tick.SOON);
   }
 
   @Override
@@ -167,6 +169,9 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
       changed = false;
       quietView = Optional.empty();
       beginRound(directory);
+    } else if (!inRound && !directory.isFounded()) {
+      // A new mesh serves nobody until the first leader has created the directory.
+      timers.startSingleTimer(Tick.SOON, SHORT_PAUSE);
     }
     return this;
   }
@@ -345,7 +350,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private Behavior<Command> endRound() {
     inRound = false;
     if (changed) {
-      timers.startSingleTimer(Tick.SOON, PAUSE_AFTER_CHANGE);
+      timers.startSingleTimer(Tick.SOON, SHORT_PAUSE);
     }
     return this;
   }

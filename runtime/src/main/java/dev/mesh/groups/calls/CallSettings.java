@@ -6,7 +6,8 @@ import java.time.Duration;
  * Bounds of the calls that this peer makes to groups.
  *
  * @param timeout a call is answered, or fails, within this time
- * @param retryAfter if a replica has not answered for this long, the call is sent again, to the same replica or to another
+ * @param retryAfter if a replica has not answered for this long, the call is sent again, to the
+ *     same replica or to another
  * @param retryInterval how often waiting calls are checked
  * @param maxPending the maximum number of calls that wait for one group at this peer; more are
  *     refused
@@ -20,7 +21,8 @@ public record CallSettings(
     long maxPendingBytes) {
 
   /**
-   * The maximum size of a message that gathers several commands or answers. A command or answer above this size is sent alone. The frames of Pekko's remoting must be larger than this size.
+   * The maximum size of a message that gathers several commands or answers. A command or answer
+   * above this size is sent alone. The frames of Pekko's remoting must be larger than this size.
    */
   public static final int MAX_MESSAGE_BYTES = 384 * 1024;
 

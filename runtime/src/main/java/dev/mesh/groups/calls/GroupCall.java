@@ -26,7 +26,8 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
       implements GroupCall {}
 
   /**
-   * Asks for a read index: once a replica has applied the log up to this index, its state includes every command acknowledged before the request. The index serves all calls in {@code ids}.
+   * Asks for a read index: once a replica has applied the log up to this index, its state includes
+   * every command acknowledged before the request. The index serves all calls in {@code ids}.
    */
   record Read(GroupId group, List<Long> ids, ActorRef<Reply> replyTo) implements GroupCall {}
 

@@ -23,8 +23,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * Sends this peer's calls on one group to the group's leader. It gathers calls into one message,
  * follows a replica's hint to another leader, and asks another replica if the leader is silent. A
- * query goes to this peer's own replica first, if that replica is a voter, and then to the leader. Every
- * call ends within the call time-out, which {@link RoutedLog} sets.
+ * query goes to this peer's own replica first, if that replica is a voter, and then to the leader.
+ * Every call ends within the call time-out, which {@link RoutedLog} sets.
  */
 public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
 
@@ -73,7 +73,10 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   /** The replica that is believed to lead. */
   private PeerId target;
 
-  /** Creates a router that keeps its state and resumes after an exception, because no other actor can answer its callers. */
+  /**
+   * Creates a router that keeps its state and resumes after an exception, because no other actor
+   * can answer its callers.
+   */
   public static Behavior<Command> create(Group group, CallSettings settings) {
     Behavior<Command> router =
         Behaviors.setup(
@@ -117,9 +120,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     return this;
   }
 
-  /**
-   * Sends the unanswered calls to the new leader, if they are safe to repeat.
-   */
+  /** Sends the unanswered calls to the new leader, if they are safe to repeat. */
   private Behavior<Command> onLeaderChanged(LeaderChanged changed) {
     if (replicas.voters().contains(changed.leader())) {
       target = changed.leader();
@@ -161,7 +162,10 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     }
   }
 
-  /** Delays sending until the calls now in the mailbox have been read, so that they are sent together. */
+  /**
+   * Delays sending until the calls now in the mailbox have been read, so that they are sent
+   * together.
+   */
   private void scheduleSend() {
     if (!sendScheduled) {
       sendScheduled = true;

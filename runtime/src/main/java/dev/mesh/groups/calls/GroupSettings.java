@@ -9,7 +9,8 @@ import java.time.Duration;
  * Settings of the Raft groups at this peer. {@link #of} reads some of them from {@code
  * mesh.replication} and derives the others.
  *
- * @param groups how many groups share the slices (the partitions of the journal), not counting group 0
+ * @param groups how many groups share the slices (the partitions of the journal), not counting
+ *     group 0
  * @param maxBatchBytes the maximum size of the commands in one log entry; a larger command gets an
  *     entry of its own
  * @param logBytesInHeap the size above which a group's log is compacted

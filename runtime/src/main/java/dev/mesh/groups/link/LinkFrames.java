@@ -17,7 +17,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Encodes and decodes the frames of a stream. Numbers in parentheses are sizes in bytes. Each frame has its length (4), followed by one of these:
+ * Encodes and decodes the frames of a stream. Numbers in parentheses are sizes in bytes. Each frame
+ * has its length (4), followed by one of these:
  *
  * <ul>
  *   <li>the first frame: format version (1), mesh id (16), sender, stamp of the sender's data

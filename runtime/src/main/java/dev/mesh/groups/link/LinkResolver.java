@@ -13,7 +13,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Asks the resolvers of other peers for the addresses of their streams, and tells them this peer's address when they ask. Runs on the event loop of the {@link LinkTransport}.
+ * Asks the resolvers of other peers for the addresses of their streams, and tells them this peer's
+ * address when they ask. Runs on the event loop of the {@link LinkTransport}.
  */
 public final class LinkResolver extends AbstractBehavior<LinkResolver.Command> {
   /** The actor's name. Other peers reach it through the proxy {@link PeerActor#LINKS}. */

@@ -75,7 +75,9 @@ public interface LinkTls {
   }
 
   /**
-   * Returns a thread for the cryptography of incoming handshakes, so that unauthenticated clients cannot delay the replicas. A connection is closed if too many handshakes are waiting. The thread ends when it is idle.
+   * Returns a thread for the cryptography of incoming handshakes, so that unauthenticated clients
+   * cannot delay the replicas. A connection is closed if too many handshakes are waiting. The
+   * thread ends when it is idle.
    */
   private static Executor handshakeThread() {
     return new ThreadPoolExecutor(

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The streams between this peer's replicas and those of other peers: one connection to each peer
  * that this one writes to, and the connections that other peers have opened. Messages may be lost,
- * as Raft allows: when a connection breaks, when too many messages wait for a connection, or when the other
- * peer reads too slowly.
+ * as Raft allows: when a connection breaks, when too many messages wait for a connection, or when
+ * the other peer reads too slowly.
  *
  * <p>Everything that is written in one turn of the event loop leaves at the end of the turn, with
  * one system call for each peer. Used only on the event loop, unless a method says otherwise.
@@ -117,7 +117,8 @@ public final class LinkTransport implements AutoCloseable {
    *
    * @param connectTimeout for one attempt to connect
    * @param heartbeatInterval how often the receiving end sends a heartbeat
-   * @param idleTimeout the sending end replaces a connection that has had no heartbeat for about this long. After a long period of packet loss, the old connection would be slow to recover
+   * @param idleTimeout the sending end replaces a connection that has had no heartbeat for about
+   *     this long. After a long period of packet loss, the old connection would be slow to recover
    */
   public record Timing(Duration connectTimeout, Duration heartbeatInterval, Duration idleTimeout) {
     /**
@@ -137,7 +138,10 @@ public final class LinkTransport implements AutoCloseable {
     /** Looks for the address of a peer, and then calls {@link LinkTransport#connect}. */
     void resolve(PeerId peer);
 
-    /** Returns the stamp of this peer's data folder, by which other peers detect an old copy of the folder. */
+    /**
+     * Returns the stamp of this peer's data folder, by which other peers detect an old copy of the
+     * folder.
+     */
     long folderStamp();
 
     /** Returns whether messages are accepted from a peer whose data folder has this stamp. */

@@ -24,9 +24,9 @@ import org.apache.pekko.util.ByteString;
  * Finds the {@link Caller} of each request, and refuses unauthenticated requests.
  *
  * <p>With security on, a request needs a bearer token or a peer's certificate. With security off,
- * every program that reaches the port is trusted, but web pages from other origins are not. The header {@code
- * Origin} identifies such a page. On loopback, the header {@code Host} identifies a page that uses
- * DNS rebinding.
+ * every program that reaches the port is trusted, but web pages from other origins are not. The
+ * header {@code Origin} identifies such a page. On loopback, the header {@code Host} identifies a
+ * page that uses DNS rebinding.
  */
 public final class AccessControl extends AllDirectives {
   private static final Set<String> LOCAL_HOSTS = Set.of("localhost", "127.0.0.1", "::1");
@@ -66,7 +66,8 @@ public final class AccessControl extends AllDirectives {
   }
 
   /**
-   * Checks the caller again before each chunk of a stream, such as a watch, and ends the stream if the check fails.
+   * Checks the caller again before each chunk of a stream, such as a watch, and ends the stream if
+   * the check fails.
    */
   private static HttpResponse untilRevoked(
       HttpResponse response, Supplier<CompletionStage<Caller>> identity) {

@@ -58,7 +58,8 @@ public record Caller(Optional<String> name, Role role) {
   }
 
   /**
-   * Returns the name under which the caller votes, claims tasks or sends messages. This is the name of the caller's token, or {@code stated} if the caller may use any name.
+   * Returns the name under which the caller votes, claims tasks or sends messages. This is the name
+   * of the caller's token, or {@code stated} if the caller may use any name.
    */
   public Optional<String> actingAs(Optional<String> stated) {
     if (name.isPresent() && stated.isPresent() && !name.equals(stated)) {
@@ -96,7 +97,8 @@ public record Caller(Optional<String> name, Role role) {
   }
 
   /**
-   * Shortens the ids of sessions in an answer, except for admins. Anyone who knows a session's full id can act as the session's owner.
+   * Shortens the ids of sessions in an answer, except for admins. Anyone who knows a session's full
+   * id can act as the session's owner.
    */
   public <T extends JsonNode> T hideSessions(T answer) {
     if (!has(Role.ADMIN)) {

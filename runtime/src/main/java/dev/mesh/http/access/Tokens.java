@@ -34,11 +34,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The bearer tokens of the mesh. The shared memory holds the SHA-256 hash of each token under the token's name. A token has 256 random bits, so its hash needs no salt.
+ * The bearer tokens of the mesh. The shared memory holds the SHA-256 hash of each token under the
+ * token's name. A token has 256 random bits, so its hash needs no salt.
  *
- * <p>Each peer checks requests against a cached copy of the hashes. The copy is refreshed after one second, and expires after five seconds. A request with an unknown token waits for the next read, because the token may be new. Wrong tokens
- * cause at most ten reads a second, however many arrive. Without a majority, the peer uses the
- * latest tokens that it can find. Thread-safe.
+ * <p>Each peer checks requests against a cached copy of the hashes. The copy is refreshed after one
+ * second, and expires after five seconds. A request with an unknown token waits for the next read,
+ * because the token may be new. Wrong tokens cause at most ten reads a second, however many arrive.
+ * Without a majority, the peer uses the latest tokens that it can find. Thread-safe.
  */
 public final class Tokens {
   private static final String NAMESPACE = "mesh.tokens";
@@ -148,7 +150,10 @@ public final class Tokens {
         : nextRead().thenApply(copy -> copy.find(hash));
   }
 
-  /** Returns the result of the next read of the tokens, which begins after this call. Reads run one after the other. */
+  /**
+   * Returns the result of the next read of the tokens, which begins after this call. Reads run one
+   * after the other.
+   */
   private synchronized CompletionStage<Copy> nextRead() {
     if (hasLastReadBegun) {
       hasLastReadBegun = false;

@@ -18,7 +18,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The interface between the HTTP server and its peer. The server keeps running while the peer
- * replaces its actor system; during that time, the methods that return an {@link Optional} return an empty value. Implementations are thread-safe and do not block.
+ * replaces its actor system; during that time, the methods that return an {@link Optional} return
+ * an empty value. Implementations are thread-safe and do not block.
  */
 public interface MeshApi {
 
@@ -40,7 +41,8 @@ public interface MeshApi {
   JobApi jobs();
 
   /**
-   * Rebalances the group leaders and searches for missing overlay neighbours. Returns a description of each change; empty while the peer starts.
+   * Rebalances the group leaders and searches for missing overlay neighbours. Returns a description
+   * of each change; empty while the peer starts.
    */
   Optional<CompletionStage<List<String>>> optimize();
 

@@ -6,7 +6,10 @@ import dev.mesh.protocols.PeerId;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Backups, and stack traces of running task handlers. Implementations are thread-safe and do not block. */
+/**
+ * Backups, and stack traces of running task handlers. Implementations are thread-safe and do not
+ * block.
+ */
 public interface OperationsApi {
   CompletionStage<Manifest> beginBackup();
 
@@ -14,6 +17,8 @@ public interface OperationsApi {
 
   void endBackup(String id);
 
-  /** Returns the stack trace of a task's handler; empty if the handler does not run at that peer. */
+  /**
+   * Returns the stack trace of a task's handler; empty if the handler does not run at that peer.
+   */
   CompletionStage<List<String>> stackOf(PeerId peer, String task);
 }

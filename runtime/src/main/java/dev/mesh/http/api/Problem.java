@@ -115,7 +115,8 @@ public final class Problem extends RuntimeException {
   }
 
   /**
-   * Returns whether the request certainly had no effect. If false, the request may still take effect later.
+   * Returns whether the request certainly had no effect. If false, the request may still take
+   * effect later.
    */
   public boolean outcomeKnown() {
     return outcomeKnown;

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of another
- * type throws a {@link Problem} that names the field and the value.
+ * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of
+ * another type throws a {@link Problem} that names the field and the value.
  */
 public final class JsonFields {
   private static final int MAX_BRIEF = 60;

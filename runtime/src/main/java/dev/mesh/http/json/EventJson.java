@@ -42,7 +42,7 @@ public final class EventJson {
       write("confirmedBy", it.confirmedBy(), json);
     } else if (what instanceof MeshEvent.SuspicionRefuted it) {
       json.put("by", it.by().value());
-    } else if (what instanceof MeshEvent.Condemned it) {
+    } else if (what instanceof MeshEvent.FailureRefuted it) {
       json.put("by", it.by().value());
     } else if (what instanceof MeshEvent.PeerRegistered it) {
       json.put("peer", it.peer().value());

@@ -58,7 +58,7 @@ public final class PbftJson {
       json.addObject()
           .put("kind", offence.kind().name().toLowerCase(Locale.ROOT))
           .put("accused", offence.accused().value())
-          .put("witness", sighting.witness().value())
+          .put("reporter", sighting.reporter().value())
           .put("time", sighting.time().truncatedTo(ChronoUnit.SECONDS).toString())
           .put("verified", sighting.isVerified())
           .put("detail", offence.detail())

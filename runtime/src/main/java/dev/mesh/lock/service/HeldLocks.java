@@ -183,7 +183,8 @@ final class HeldLocks {
     public CompletionStage<Void> release() {
       isClosed = true;
       return closeLease(this)
-          ? service.insist(new LockCommand.Release(session.id(), grant.wanted.name(), grant.token))
+          ? service.proposeWithRetries(
+              new LockCommand.Release(session.id(), grant.wanted.name(), grant.token))
           : CompletableFuture.completedStage(null);
     }
   }

@@ -121,7 +121,7 @@ public final class KeptSession implements Session {
   @Override
   public void close() {
     if (!isShared && ended.complete(null)) {
-      service.insist(new LockCommand.Close(id));
+      service.proposeWithRetries(new LockCommand.Close(id));
     }
   }
 

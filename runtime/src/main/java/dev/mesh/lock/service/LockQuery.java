@@ -32,7 +32,10 @@ sealed interface LockQuery {
     }
   }
 
-  /** Asks for a page of the locks in use whose names come after {@code name}. The answer is a list of views. */
+  /**
+   * Asks for a page of the locks in use whose names come after {@code name}. The answer is a list
+   * of views.
+   */
   record LocksAfter(String name) implements LockQuery {
     @Override
     public Bytes toBytes() {

@@ -83,10 +83,13 @@ final class LockRequest {
     }
   }
 
-  /** Cancels a failed request, because the lock may have been granted without the caller's knowledge. */
+  /**
+   * Cancels a failed request, because the lock may have been granted without the caller's
+   * knowledge.
+   */
   void ended(Throwable failure) {
     if (!joins && failure != null && !LockService.isHeldByOthers(failure)) {
-      service.insist(new LockCommand.Cancel(id.session(), id.lock(), id.number()));
+      service.proposeWithRetries(new LockCommand.Cancel(id.session(), id.lock(), id.number()));
     }
   }
 }

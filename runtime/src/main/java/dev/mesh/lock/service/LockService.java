@@ -51,17 +51,20 @@ public final class LockService implements Locks {
   private static final int MAX_NAME = 200;
   private static final int MAX_OWNER = 200;
   private static final int MAX_SESSION = 36; // a UUID
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
 
   /** How long a program waits for the renewal of its session before it should ask another peer. */
-  private static final Duration RENEWAL_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration RENEWAL_RETRY_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often a peer without a replica asks whether a waiting request was granted. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  /** The poll interval at a peer with a replica. Such a peer learns of grants at once, so it polls only to see whether the request has ended. */
+  /**
+   * The poll interval at a peer with a replica. Such a peer learns of grants at once, so it polls
+   * only to see whether the request has ended.
+   */
   private static final Duration HOSTED_POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final ActorSystem<?> system;
@@ -105,7 +108,10 @@ public final class LockService implements Locks {
 
   // ---- sessions that this peer keeps alive
 
-  /** Returns the locks of this peer's own session. They are not re-entrant: each request competes with all other requests. */
+  /**
+   * Returns the locks of this peer's own session. They are not re-entrant: each request competes
+   * with all other requests.
+   */
   public LockFactory ownLocks() {
     return new SessionLocks(this, this::ownSession, false);
   }
@@ -138,7 +144,7 @@ public final class LockService implements Locks {
    */
   private CompletionStage<KeptSession> keep(LockCommand.Open open, boolean mayRepeat) {
     SessionLease lease = new SessionLease(open.timeoutMillis(), SessionClock.now());
-    return done(open, PATIENCE)
+    return done(open, RETRY_TIMEOUT)
         .thenCompose(
             opened ->
                 mayRepeat && lease.remainingMillis(SessionClock.now()) < open.timeoutMillis() / 2
@@ -168,8 +174,8 @@ public final class LockService implements Locks {
   // ---- calls
 
   /** Sends a command, and repeats it until it is answered or the time is over. */
-  CompletionStage<LockAnswer> propose(LockCommand command, Duration patience) {
-    return propose(command, patience, () -> false);
+  CompletionStage<LockAnswer> propose(LockCommand command, Duration retryTimeout) {
+    return propose(command, retryTimeout, () -> false);
   }
 
   /**
@@ -178,15 +184,16 @@ public final class LockService implements Locks {
    * @param isObsolete says whether nobody needs the command any more
    */
   CompletionStage<LockAnswer> propose(
-      LockCommand command, Duration patience, BooleanSupplier isObsolete) {
+      LockCommand command, Duration retryTimeout, BooleanSupplier isObsolete) {
     if (command.session().length() > MAX_SESSION) {
       return CompletableFuture.failedStage(
           new LockException(
               Code.INVALID,
               "the id of a session has 36 characters, not " + command.session().length()));
     }
-    OpenCalls.Call<LockAnswer> call = calls.open(patience.plus(PATIENCE), LockService::unanswered);
-    long deadlineNanos = System.nanoTime() + patience.toNanos();
+    OpenCalls.Call<LockAnswer> call =
+        calls.open(retryTimeout.plus(RETRY_TIMEOUT), LockService::unanswered);
+    long deadlineNanos = System.nanoTime() + retryTimeout.toNanos();
     BooleanSupplier isOver =
         () -> isObsolete.getAsBoolean() || System.nanoTime() - deadlineNanos > 0;
     repeat(command, isOver, FIRST_PAUSE)
@@ -229,8 +236,8 @@ public final class LockService implements Locks {
         : new LockException(Code.UNAVAILABLE, Failures.describe(failure));
   }
 
-  private CompletionStage<Void> done(LockCommand command, Duration patience) {
-    return propose(command, patience)
+  private CompletionStage<Void> done(LockCommand command, Duration retryTimeout) {
+    return propose(command, retryTimeout)
         .thenAccept(
             answer -> {
               if (answer.outcome() != Outcome.DONE) {
@@ -242,7 +249,7 @@ public final class LockService implements Locks {
   static LockException failure(LockAnswer answer, String session, String lock) {
     return switch (answer.outcome()) {
       case NO_SESSION -> LockException.noSession(session);
-      case HELD, WAITING ->
+      case NOT_GRANTED, WAITING ->
           new LockException(Code.HELD, "others hold lock '%s'; wait for it".formatted(lock));
       case FULL -> new LockException(Code.TOO_MUCH, answer.why());
       default -> new LockException(Code.INVALID, answer.why());
@@ -259,7 +266,7 @@ public final class LockService implements Locks {
     String id = UUID.randomUUID().toString();
     return refusal(owner, timeout)
         .map(CompletableFuture::<Void>failedStage)
-        .orElseGet(() -> done(new LockCommand.Open(id, owner, timeout.toMillis()), PATIENCE))
+        .orElseGet(() -> done(new LockCommand.Open(id, owner, timeout.toMillis()), RETRY_TIMEOUT))
         .thenApply(opened -> id);
   }
 
@@ -278,12 +285,12 @@ public final class LockService implements Locks {
 
   @Override
   public CompletionStage<Void> renew(String session) {
-    return done(new LockCommand.Renew(session), RENEWAL_PATIENCE);
+    return done(new LockCommand.Renew(session), RENEWAL_RETRY_TIMEOUT);
   }
 
   @Override
   public CompletionStage<Void> close(String session) {
-    return done(new LockCommand.Close(session), PATIENCE);
+    return done(new LockCommand.Close(session), RETRY_TIMEOUT);
   }
 
   @Override
@@ -301,7 +308,7 @@ public final class LockService implements Locks {
       String session, String name, Permits permits, Duration wait, boolean joins) {
     LockRequest.Id id = new LockRequest.Id(session, name, numbers.incrementAndGet());
     OpenCalls.Call<Long> granted =
-        calls.open(wait.plus(PATIENCE.multipliedBy(2)), LockService::unanswered);
+        calls.open(wait.plus(RETRY_TIMEOUT.multipliedBy(2)), LockService::unanswered);
     waiting.put(id, granted);
     LockRequest request = new LockRequest(this, id, joins, wait, granted);
     CompletionStage<Long> answer = granted;
@@ -321,17 +328,20 @@ public final class LockService implements Locks {
 
   CompletionStage<LockAnswer> stopWaiting(LockRequest.Id id, boolean joins) {
     return propose(
-        new LockCommand.StopWaiting(id.session(), id.lock(), id.number(), joins), PATIENCE);
+        new LockCommand.StopWaiting(id.session(), id.lock(), id.number(), joins), RETRY_TIMEOUT);
   }
 
-  /** Sends a command that must not be lost, and keeps retrying for the longest possible session time-out. */
-  CompletionStage<Void> insist(LockCommand command) {
+  /**
+   * Sends a command that must not be lost, and keeps retrying for the longest possible session
+   * time-out.
+   */
+  CompletionStage<Void> proposeWithRetries(LockCommand command) {
     return propose(command, LONGEST_TIMEOUT).thenAccept(answer -> {});
   }
 
   @Override
   public CompletionStage<Void> release(String session, String name, long token) {
-    return done(new LockCommand.Release(session, checkName(name), token), PATIENCE);
+    return done(new LockCommand.Release(session, checkName(name), token), RETRY_TIMEOUT);
   }
 
   // ---- questions

@@ -1,5 +1,6 @@
 package dev.mesh.mcp.tools;
 
+import dev.mesh.persistence.Stages;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;

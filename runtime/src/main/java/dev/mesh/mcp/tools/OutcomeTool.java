@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
-/** The tool {@code neural_patterns}. Despite its name, the tool only counts the outcomes that agents report; see {@link OutcomeCounts}. */
+/**
+ * The tool {@code neural_patterns}. Despite its name, the tool only counts the outcomes that agents
+ * report; see {@link OutcomeCounts}.
+ */
 final class OutcomeTool {
   private static final String NAMESPACE = "mesh.outcomes";
   private static final int MAX_LISTED = 100;

@@ -1,5 +1,6 @@
 package dev.mesh.mcp.tools;
 
+import dev.mesh.persistence.Stages;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.lock.LockException;
@@ -110,7 +111,10 @@ final class Swarm {
                         }));
   }
 
-  /** Ends an agent's session, so that its tasks are reassigned, and releases the paths that the agent has reserved. */
+  /**
+   * Ends an agent's session, so that its tasks are reassigned, and releases the paths that the
+   * agent has reserved.
+   */
   CompletionStage<?> expel(String agent, String session) {
     return sessions
         .close(session)
@@ -140,7 +144,10 @@ final class Swarm {
     return new TypedMemory<>(memory, Mailbox.class).update(MAILBOX + agent, Mailbox.EMPTY, change);
   }
 
-  /** Completes when an agent has a message, or after {@code wait}. A mailbox's key exists only while there are messages, so it is enough to watch for that key. */
+  /**
+   * Completes when an agent has a message, or after {@code wait}. A mailbox's key exists only while
+   * there are messages, so it is enough to watch for that key.
+   */
   CompletionStage<?> awaitMessage(String agent, Duration wait, ClassicActorSystemProvider system) {
     return memory
         .watch(MAILBOX + agent)

@@ -45,7 +45,10 @@ final class SwarmTools {
             });
   }
 
-  /** Returns the agent limit for a call that gives none. An existing limit is kept. Otherwise the default applies, raised if more agents have already joined. */
+  /**
+   * Returns the agent limit for a call that gives none. An existing limit is kept. Otherwise the
+   * default applies, raised if more agents have already joined.
+   */
   private static int defaultLimit(Roster roster) {
     return roster.maxAgents() < Roster.MAX_AGENTS
         ? roster.maxAgents()

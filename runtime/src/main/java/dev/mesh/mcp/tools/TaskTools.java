@@ -37,7 +37,10 @@ final class TaskTools {
         .thenApply(TaskJson::write);
   }
 
-  /** Waits for the end of a task. If the wait fails, returns the task as it was accepted, so that the agent still learns the task's id. */
+  /**
+   * Waits for the end of a task. If the wait fails, returns the task as it was accepted, so that
+   * the agent still learns the task's id.
+   */
   private static CompletionStage<TaskView> awaitAccepted(
       Tasks tasks, TaskView task, Duration wait) {
     return wait.isZero()

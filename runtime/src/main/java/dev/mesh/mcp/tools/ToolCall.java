@@ -26,7 +26,10 @@ final class ToolCall {
   static final String ALL = "all";
   static final String CURRENT = "current";
 
-  /** MCP clients usually give up after 60 seconds. This limit leaves time to answer within 50 seconds. */
+  /**
+   * MCP clients usually give up after 60 seconds. This limit leaves time to answer within 50
+   * seconds.
+   */
   private static final Duration MAX_WAIT = Duration.ofSeconds(45);
 
   private static final long RENEWAL_MILLIS = 3_000;
@@ -76,7 +79,10 @@ final class ToolCall {
                     "this call needs your name as an agent; add ?agent=NAME to the server's URL, or start 'mesh mcp --agent NAME'"));
   }
 
-  /** Returns the caller's name as given in {@code argument}, or the agent's name if the argument is missing. */
+  /**
+   * Returns the caller's name as given in {@code argument}, or the agent's name if the argument is
+   * missing.
+   */
   String statedName(String argument) {
     return agent.caller().actingAs(text(argument).map(this::resolve)).orElseGet(this::name);
   }

@@ -41,7 +41,7 @@ public final class Tools {
       String name, Role role, Function<ToolCall, CompletionStage<ObjectNode>> method) {}
 
   /** The tools that every agent sees. */
-  private static final List<Tool> AT_WORK =
+  private static final List<Tool> DEFAULT_TOOLS =
       List.of(
           new Tool("task_submit", Role.WORK, TaskTools::submit),
           new Tool("task_ready", Role.READ, TaskTools::ready),
@@ -53,7 +53,7 @@ public final class Tools {
           new Tool("reserve_paths", Role.WORK, PathTool::reserve));
 
   /** The tools that {@code ?tools=all} adds. */
-  private static final List<Tool> FURTHER =
+  private static final List<Tool> EXTRA_TOOLS =
       List.of(
           new Tool("swarm_init", Role.WORK, SwarmTools::init),
           new Tool("swarm_status", Role.READ, SwarmTools::status),
@@ -78,7 +78,9 @@ public final class Tools {
   }
 
   private static Stream<Tool> tools(boolean all) {
-    return all ? Stream.concat(AT_WORK.stream(), FURTHER.stream()) : AT_WORK.stream();
+    return all
+        ? Stream.concat(DEFAULT_TOOLS.stream(), EXTRA_TOOLS.stream())
+        : DEFAULT_TOOLS.stream();
   }
 
   /** Returns the text that tells a model how the tools work together. */
@@ -148,7 +150,9 @@ public final class Tools {
     return new ToolCall(mesh, agent, JsonResponses.object(), system).renewLease();
   }
 
-  /** Returns a result with structured content, and with the same content as text for older clients. */
+  /**
+   * Returns a result with structured content, and with the same content as text for older clients.
+   */
   public static ObjectNode result(ObjectNode content) {
     return text(content).put("isError", false).set("structuredContent", content);
   }

@@ -18,11 +18,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Starts a {@link Sweep} at every tick in each group that this peer leads, unless the group's previous sweep is
- * still under way.
+ * Starts a {@link Sweep} at every tick in each group that this peer leads, unless the group's
+ * previous sweep is still under way.
  *
- * <p>A group is left alone for a minute if no entry in it can expire or lose its session in that time. The next command
- * that the group applies ends this pause.
+ * <p>A group is left alone for a minute if no entry in it can expire or lose its session in that
+ * time. The next command that the group applies ends this pause.
  */
 public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
   /** The messages of this actor. */

@@ -93,7 +93,10 @@ final class IdleWatches {
     read();
   }
 
-  /** Wakes the watches that these changes affect. For the other watches, advances the last checked revision. */
+  /**
+   * Wakes the watches that these changes affect. For the other watches, advances the last checked
+   * revision.
+   */
   private void wake(long since, List<ChangedKey> keys) {
     for (Waiter waiter : List.copyOf(waiters.keySet())) {
       long seen = waiters.get(waiter);

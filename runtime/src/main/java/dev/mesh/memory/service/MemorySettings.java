@@ -62,7 +62,10 @@ public record MemorySettings(
     return settings;
   }
 
-  /** Returns the size limit of a transaction: the largest value plus the longest key and the longest namespace name. */
+  /**
+   * Returns the size limit of a transaction: the largest value plus the longest key and the longest
+   * namespace name.
+   */
   long maxTransactionBytes() {
     return maxValueBytes + 2L * MAX_KEY_BYTES;
   }

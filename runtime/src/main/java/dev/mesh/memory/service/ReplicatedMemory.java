@@ -245,7 +245,10 @@ final class ReplicatedMemory implements Memory {
     return atLeast.thenCompose(index -> log.query(group, index, query.encode()));
   }
 
-  /** Suggests a stale read if the call failed for lack of a majority. A stale read needs no majority. */
+  /**
+   * Suggests a stale read if the call failed for lack of a majority. A stale read needs no
+   * majority.
+   */
   private static CompletionStage<Long> suggestStaleRead(Throwable failure) {
     RuntimeException known = MemoryException.of(failure);
     return CompletableFuture.failedStage(

@@ -23,7 +23,10 @@ import java.util.function.Function;
 record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex) {
   private static final int SESSIONS_PER_PAGE = 1_000;
 
-  /** Removes the entries, and returns whether any remaining entry may expire or lose its session before {@code horizonMillis}. */
+  /**
+   * Removes the entries, and returns whether any remaining entry may expire or lose its session
+   * before {@code horizonMillis}.
+   */
   CompletionStage<Boolean> run(long nowMillis, long horizonMillis) {
     return dropExpired(nowMillis, horizonMillis).thenCombine(dropOrphans(""), Boolean::logicalOr);
   }

@@ -28,7 +28,8 @@ public final class Ed25519 implements Signatures {
   private static final int SIGNATURE_BYTES = 64;
 
   /**
-   * The number of genuine signatures that are remembered. Retransmissions and view changes repeat many signatures.
+   * The number of genuine signatures that are remembered. Retransmissions and view changes repeat
+   * many signatures.
    */
   private static final int REMEMBERED = 8192;
 
@@ -40,7 +41,8 @@ public final class Ed25519 implements Signatures {
   private final Map<PeerId, PublicKey> publicKeys = new HashMap<>();
 
   /**
-   * A direct-mapped cache of verified signatures. Its entries are immutable, so the cache needs no lock.
+   * A direct-mapped cache of verified signatures. Its entries are immutable, so the cache needs no
+   * lock.
    */
   private final Genuine[] remembered = new Genuine[REMEMBERED];
 

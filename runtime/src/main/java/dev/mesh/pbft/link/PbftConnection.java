@@ -32,8 +32,8 @@ final class PbftConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(PbftConnection.class);
 
   /**
-   * Reading pauses while at least this many bytes wait for the actors, so that one participant cannot crowd out the
-   * others.
+   * Reading pauses while at least this many bytes wait for the actors, so that one participant
+   * cannot crowd out the others.
    */
   private static final int MAX_WAITING_BYTES = 1 << 20;
 

@@ -44,9 +44,9 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one participant: one to each replica. A replica also has one connection from each client.
- * Messages are lost while there is no connection, or while the other side reads too slowly.
- * Thread-safe.
+ * The connections of one participant: one to each replica. A replica also has one connection from
+ * each client. Messages are lost while there is no connection, or while the other side reads too
+ * slowly. Thread-safe.
  *
  * <p>The threads that read also check the signatures. So no replica's actor waits for that work,
  * and no queue of unchecked messages can grow.
@@ -77,7 +77,8 @@ public final class PbftTransport implements AutoCloseable {
   final PinnedTls tls;
 
   /**
-   * The first frame of each connection. Participants with different trust lists must not communicate, because they would treat each other's messages as forged.
+   * The first frame of each connection. Participants with different trust lists must not
+   * communicate, because they would treat each other's messages as forged.
    */
   final Bytes greeting;
 
@@ -182,7 +183,10 @@ public final class PbftTransport implements AutoCloseable {
     };
   }
 
-  /** Registers an authenticated connection, which replaces any earlier connection with the same participant. */
+  /**
+   * Registers an authenticated connection, which replaces any earlier connection with the same
+   * participant.
+   */
   void onAuthenticated(PeerId peer, Channel channel) {
     Optional.ofNullable(channels.put(peer, channel)).ifPresent(Channel::close);
     channel.closeFuture().addListener(closed -> channels.remove(peer, channel));

@@ -21,12 +21,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Mutual TLS 1.3 that trusts exactly the keys of the trust list, and no certificate authority. Messages that are never forwarded need no signature, because TLS authenticates them. Thread-safe.
+ * Mutual TLS 1.3 that trusts exactly the keys of the trust list, and no certificate authority.
+ * Messages that are never forwarded need no signature, because TLS authenticates them. Thread-safe.
  */
 final class PinnedTls implements X509TrustManager {
   /**
-   * TLS carries a public key only inside an X.509 certificate, so this dummy certificate wraps the key. Nothing else in the certificate is checked, and its signature is all zeros. The handshake proves who has the private
-   * key.
+   * TLS carries a public key only inside an X.509 certificate, so this dummy certificate wraps the
+   * key. Nothing else in the certificate is checked, and its signature is all zeros. The handshake
+   * proves who has the private key.
    */
   private static final String CERTIFICATE_HEX =
       "3081c4"

@@ -22,7 +22,9 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. The store records which key was created together with it. Any other key was used with a different store, so this participant may have cast votes that the present store does not contain.
+ * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. The
+ * store records which key was created together with it. Any other key was used with a different
+ * store, so this participant may have cast votes that the present store does not contain.
  *
  * @param privateKey in the form of PKCS#8
  * @param publicKey 32 bytes

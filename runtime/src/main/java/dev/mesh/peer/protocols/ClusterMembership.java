@@ -135,7 +135,8 @@ public final class ClusterMembership {
   }
 
   /**
-   * Returns the peer at a member's address. For an unknown member, returns an id that no peer can have.
+   * Returns the peer at a member's address. For an unknown member, returns an id that no peer can
+   * have.
    */
   private PeerId peerOrStranger(Member member) {
     String address = hostPort(member.address());

@@ -143,7 +143,10 @@ public final class GossipHub implements MeshGossip {
     }
   }
 
-  /** Returns this peer's current contributions to aggregates. Leaves out a value if it is not finite or its supplier throws an exception. */
+  /**
+   * Returns this peer's current contributions to aggregates. Leaves out a value if it is not finite
+   * or its supplier throws an exception.
+   */
   Map<String, Double> contributions() {
     Map<String, Double> values = new HashMap<>();
     contributions.forEach(

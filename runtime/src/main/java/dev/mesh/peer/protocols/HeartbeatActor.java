@@ -139,6 +139,9 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private Behavior<Command> onUpdated(Updated updated) {
     if (updated.update() instanceof DirectoryChanged it) {
       registry = it.directory().peers().keySet();
+      if (registry.equals(Set.of(peer.id()))) {
+        updateWatched(); // a lone peer is its own majority, and need not wait for the next tick
+      }
     } else if (updated.update() instanceof PeersStopping it) {
       stopping = it.incarnations();
     } else if (updated.update() instanceof PartitionJudged it) {
@@ -233,9 +236,9 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
     } else if (effect instanceof Effect.SuspicionRefuted it) {
       LOG.info("{} suspected this peer, which refutes it", it.by());
       peer.record(new MeshEvent.SuspicionRefuted(it.by()));
-    } else if (effect instanceof Effect.Condemned it) {
+    } else if (effect instanceof Effect.FailureRefuted it) {
       LOG.warn("{} declared this peer failed: it was frozen or cut off", it.by());
-      peer.record(new MeshEvent.Condemned(it.by()));
+      peer.record(new MeshEvent.FailureRefuted(it.by()));
     } else if (effect instanceof Effect.FalseAccusation it) {
       LOG.debug("{} has refuted a suspicion of {}", it.accused(), it.by());
       environment.recorder().record(it.by(), ReputationEvent.of(it), 1);

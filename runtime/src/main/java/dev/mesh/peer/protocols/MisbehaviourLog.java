@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports peers whose messages violate a protocol. Each such message lowers
- * the sender's reputation. The log and the events name a sender at most once in {@link #QUIET}.
- * Used by one actor.
+ * Reports peers whose messages violate a protocol. Each such message lowers the sender's
+ * reputation. The log and the events name a sender at most once in {@link #QUIET}. Used by one
+ * actor.
  */
 final class MisbehaviourLog {
   static final Duration QUIET = Duration.ofMinutes(1);

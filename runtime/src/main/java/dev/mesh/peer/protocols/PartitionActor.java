@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hosts {@link PartitionJudge}: gives it the failure detector's results and the cluster's members,
- * and publishes its verdict. If the mesh manages the cluster, this actor also removes the members that the majority can no longer reach. Otherwise, the application's downing provider does that.
+ * and publishes its verdict. If the mesh manages the cluster, this actor also removes the members
+ * that the majority can no longer reach. Otherwise, the application's downing provider does that.
  */
 public final class PartitionActor extends AbstractBehavior<PartitionActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionActor.class);
@@ -66,7 +67,10 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
   private PartitionJudged published = PartitionJudged.NOT_JUDGED;
   private boolean settled;
 
-  /** The most recently removed members. The cluster takes a moment to remove them, and this set prevents duplicate events in the meantime. */
+  /**
+   * The most recently removed members. The cluster takes a moment to remove them, and this set
+   * prevents duplicate events in the meantime.
+   */
   private Set<PeerId> removed = Set.of();
 
   /**

@@ -51,7 +51,8 @@ public final class PeerMetadata {
   }
 
   /**
-   * Returns the id of this peer. A new folder gets a new id. So does the folder of a peer that has lost its place in the mesh: its replicas are erased, and it joins its mesh as a newcomer.
+   * Returns the id of this peer. A new folder gets a new id. So does the folder of a peer that has
+   * lost its place in the mesh: its replicas are erased, and it joins its mesh as a newcomer.
    *
    * @param name the first part of a new id
    */
@@ -82,7 +83,10 @@ public final class PeerMetadata {
     return next;
   }
 
-  /** Returns the folder's stamp, a growing number that reveals an old copy of the folder; 0 for a new folder. */
+  /**
+   * Returns the folder's stamp, a growing number that reveals an old copy of the folder; 0 for a
+   * new folder.
+   */
   public long stamp() {
     return number(STAMP);
   }

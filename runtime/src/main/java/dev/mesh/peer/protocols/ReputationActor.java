@@ -122,13 +122,13 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
   }
 
   private void readOpinions() {
-    List<PeerId> witnesses = new ArrayList<>();
+    List<PeerId> reporters = new ArrayList<>();
     facts.forEach(
         of -> {
-          witnesses.add(of.peer());
+          reporters.add(of.peer());
           reputation.updateOpinions(of.peer(), of.opinions());
         });
-    reputation.retainWitnesses(witnesses);
+    reputation.retainReporters(reporters);
   }
 
   private static long nowMillis() {

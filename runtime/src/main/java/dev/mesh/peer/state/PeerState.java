@@ -157,12 +157,18 @@ public final class PeerState {
     return ofIncarnation <= stopping.getOrDefault(peer, Long.MIN_VALUE);
   }
 
-  /** Returns the cluster members that this peer reaches, according to the partition judge's latest result. */
+  /**
+   * Returns the cluster members that this peer reaches, according to the partition judge's latest
+   * result.
+   */
   public Set<PeerId> reachable() {
     return partition.reachable();
   }
 
-  /** Returns the facts that each peer publishes about itself, in the order of peer ids. Includes this peer. */
+  /**
+   * Returns the facts that each peer publishes about itself, in the order of peer ids. Includes
+   * this peer.
+   */
   public List<PeerFacts> facts() {
     SortedFacts sorted = sortedFacts;
     HashTree<PeerFacts> latest = facts;

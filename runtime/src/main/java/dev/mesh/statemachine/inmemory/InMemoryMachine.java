@@ -127,24 +127,25 @@ public final class InMemoryMachine implements StateMachine {
     return READY;
   }
 
-  /** Returns the answer in the form of {@link QueryAnswer}. */
+  /** Returns the answer in the form of {@link MachineAnswer}. */
   @Override
   public CompletionStage<Bytes> query(Bytes query) {
     if (installing) {
       return CompletableFuture.failedStage(
           new IllegalStateException("this replica is loading the state of another one; try again"));
     }
-    return CompletableFuture.completedStage(QueryAnswer.of(machine, query));
+    return CompletableFuture.completedStage(MachineAnswer.of(machine, query));
   }
 
   /**
    * Writes the state into memory, on the caller's thread, and then stores it in the background.
    * Does so only if the commands applied since the last snapshot add up to at least that snapshot's
-   * size, so that a large state is not written again and again. This check is skipped if {@code pressing} is true.
+   * size, so that a large state is not written again and again. This check is skipped if {@code
+   * isUrgent} is true.
    */
   @Override
-  public void requestSnapshot(boolean pressing) {
-    boolean isWorthIt = pressing || appliedBytes >= stateBytes;
+  public void requestSnapshot(boolean isUrgent) {
+    boolean isWorthIt = isUrgent || appliedBytes >= stateBytes;
     if (!isWorthIt || appliedIndex == saver.storedIndex() || !saver.canSave(appliedIndex)) {
       return;
     }

@@ -44,7 +44,7 @@ record ReplicatedGroup(
   }
 
   private CompletionStage<Bytes> ask(long atLeast, Bytes query) {
-    return log.get().query(group, atLeast, query).thenApply(QueryAnswer::read);
+    return log.get().query(group, atLeast, query).thenApply(MachineAnswer::read);
   }
 
   @Override

@@ -105,7 +105,7 @@ public final class ServiceGroup {
                 logs.log()
                     .readIndex(group)
                     .thenCompose(index -> logs.log().query(group, index, query)))
-        .thenApply(QueryAnswer::read);
+        .thenApply(MachineAnswer::read);
   }
 
   /**

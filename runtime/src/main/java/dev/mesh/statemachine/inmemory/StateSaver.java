@@ -10,8 +10,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /**
- * Stores a state in parts, one after the other, and then switches from the previous state to the new one in one step. If the store refuses a part, the save ends without effect, and a later save starts from the
- * beginning. Thread-safe: a save continues on the store's threads.
+ * Stores a state in parts, one after the other, and then switches from the previous state to the
+ * new one in one step. If the store refuses a part, the save ends without effect, and a later save
+ * starts from the beginning. Thread-safe: a save continues on the store's threads.
  */
 final class StateSaver {
   private static final class Save {

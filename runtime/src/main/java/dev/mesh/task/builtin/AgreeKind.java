@@ -1,7 +1,7 @@
 package dev.mesh.task.builtin;
 
 import dev.mesh.events.Offence;
-import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.PermanentFailure;
@@ -16,23 +16,22 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
 /**
  * Verified execution: submits a run for each of several different peers, and compares their
- * results. The handler checks the runs from time to time, and holds no slot in between. It never waits for one particular run, because a faulty peer may never finish.
+ * results. The handler checks the runs from time to time, and holds no slot in between. It never
+ * waits for one particular run, because a faulty peer may never finish.
  */
 public final class AgreeKind implements TaskHandler {
   /**
-   * The maximum number of checks of the runs. Each check and each pause is a durable step, and a task may have only 1,000 steps. With their pauses, this many checks take more than a day.
+   * The maximum number of checks of the runs. Each check and each pause is a durable step, and a
+   * task may have only 1,000 steps. With their pauses, this many checks take more than a day.
    */
   private static final int MAX_LOOKS = 480;
 
@@ -40,13 +39,13 @@ public final class AgreeKind implements TaskHandler {
   private static final double LONGEST_PAUSE_MILLIS = 300_000;
   private static final double PAUSE_GROWTH = 1.25;
 
-  /** Once enough runs agree, the handler waits up to this many more pauses for the other runs, to detect differing results. */
+  /**
+   * Once enough runs agree, the handler waits up to this many more pauses for the other runs, to
+   * detect differing results.
+   */
   private static final int GRACE_PAUSES = 8;
 
   private static final long GRACE_PAUSE_MILLIS = 250;
-
-  private static final Set<Code> TEMPORARY =
-      EnumSet.of(Code.TOO_MUCH, Code.READ_ONLY, Code.UNAVAILABLE);
 
   enum Stage {
     RUNNING,
@@ -91,7 +90,7 @@ public final class AgreeKind implements TaskHandler {
     try {
       ComparedRuns runs = read(prefix, task);
       while (runs.needsAnother()) {
-        answerOf(tasks.enqueue(task.run(nextId(prefix, runs.runs()), runs.peers(), deadline)));
+        Stages.await(tasks.enqueue(task.run(nextId(prefix, runs.runs()), runs.peers(), deadline)));
         runs = read(prefix, task);
       }
       if (runs.open().isEmpty()) {
@@ -99,7 +98,7 @@ public final class AgreeKind implements TaskHandler {
       }
       return runs.agreed().isPresent() ? Stage.AGREED : Stage.RUNNING;
     } catch (TasksException e) {
-      if (!TEMPORARY.contains(e.code())) {
+      if (!e.code().isTemporary()) {
         throw new PermanentFailure(e.getMessage());
       }
       return Stage.RUNNING;
@@ -110,7 +109,7 @@ public final class AgreeKind implements TaskHandler {
     List<TaskView> runs = new ArrayList<>();
     try {
       while (runs.size() < 2 * task.agreement().of()) {
-        runs.add(answerOf(tasks.get(nextId(prefix, runs))));
+        runs.add(Stages.await(tasks.get(nextId(prefix, runs))));
       }
     } catch (TasksException e) {
       if (e.code() != Code.NOT_FOUND) {
@@ -139,13 +138,5 @@ public final class AgreeKind implements TaskHandler {
         (peer, result) ->
             onDissent.accept(new Offence(Offence.Kind.DISSENT, peer, detail, result)));
     return agreed;
-  }
-
-  private static <T> T answerOf(CompletionStage<T> call) throws InterruptedException {
-    try {
-      return call.toCompletableFuture().get();
-    } catch (ExecutionException e) {
-      throw (TasksException) Failures.unwrap(e);
-    }
   }
 }

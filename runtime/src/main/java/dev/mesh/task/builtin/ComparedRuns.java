@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The runs of a verified task at one moment. Each peer counts only once, even if it has taken over the
- * run of another peer.
+ * The runs of a verified task at one moment. Each peer counts only once, even if it has taken over
+ * the run of another peer.
  */
 record ComparedRuns(Agreement rule, List<TaskView> runs) {
   /** Returns the result on which enough different peers agree. */
@@ -40,8 +40,8 @@ record ComparedRuns(Agreement rule, List<TaskView> runs) {
   }
 
   /**
-   * Returns whether another run should be submitted now. A missing run is submitted only when the peers of all earlier runs are
-   * known.
+   * Returns whether another run should be submitted now. A missing run is submitted only when the
+   * peers of all earlier runs are known.
    */
   boolean needsAnother() {
     return peers().size() < rule.of()

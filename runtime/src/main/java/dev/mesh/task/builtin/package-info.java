@@ -1,5 +1,6 @@
 /**
- * The built-in kinds of tasks: {@code echo}, {@code sleep}, {@code sha256}, {@code wordcount} and {@code agree}, and if the settings allow them, {@code exec} and {@code notify}. Begin with {@link
+ * The built-in kinds of tasks: {@code echo}, {@code sleep}, {@code sha256}, {@code wordcount} and
+ * {@code agree}, and if the settings allow them, {@code exec} and {@code notify}. Begin with {@link
  * dev.mesh.task.builtin.Builtins}.
  */
 package dev.mesh.task.builtin;

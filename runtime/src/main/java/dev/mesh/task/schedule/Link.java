@@ -7,7 +7,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * One link in the chain of tasks that runs a schedule: a task that waits in the ledger until the next scheduled time.
+ * One link in the chain of tasks that runs a schedule: a task that waits in the ledger until the
+ * next scheduled time.
  *
  * @param chain the chain that it belongs to
  * @param latest the id of the latest task that the schedule has made
@@ -16,7 +17,10 @@ record Link(String schedule, long chain, Instant time, Optional<String> latest) 
   /** A link must survive temporary failures: without it, the schedule would end. */
   private static final int RETRIES = Task.MAX_RETRIES;
 
-  /** Returns the task. Its id names the chain and the time, so there is only one task for each scheduled time. */
+  /**
+   * Returns the task. Its id names the chain and the time, so there is only one task for each
+   * scheduled time.
+   */
   Task task() {
     return Task.of(ScheduleKind.NAME, this)
         .id(idPrefix(schedule, chain) + time)

@@ -21,8 +21,9 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * The built-in kind of task that runs the schedules. Each such task waits in the ledger until its
- * scheduled time. It then submits two tasks: first its successor, which waits for the next scheduled time, and then the user's task. Both ids are derived from the scheduled times, so it does no harm if this handler
- * runs twice. The chain ends when the schedule is removed or replaced.
+ * scheduled time. It then submits two tasks: first its successor, which waits for the next
+ * scheduled time, and then the user's task. Both ids are derived from the scheduled times, so it
+ * does no harm if this handler runs twice. The chain ends when the schedule is removed or replaced.
  */
 public final class ScheduleKind implements TaskHandler {
   public static final String NAME = "schedule";

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The schedules of the mesh. The mesh submits one task for each scheduled time, even if peers
- * fail. The task's id is the schedule's name, a colon and the time. To run a callback at set times,
+ * The schedules of the mesh. The mesh submits one task for each scheduled time, even if peers fail.
+ * The task's id is the schedule's name, a colon and the time. To run a callback at set times,
  * register a handler and schedule a task of its kind. Thread-safe.
  */
 public final class Schedules {
@@ -66,7 +66,7 @@ public final class Schedules {
         .thenCompose(
             known ->
                 known
-                    .filter(it -> it.alreadyDoes(stored))
+                    .filter(it -> it.isStartedAs(stored))
                     .map(it -> isAlive(schedule.name(), it.chain(), OPEN))
                     .orElse(CompletableFuture.completedStage(false)))
         .thenCompose(
@@ -77,7 +77,10 @@ public final class Schedules {
         .thenApply(done -> next);
   }
 
-  /** Returns whether the schedule's chain of tasks (see {@link ScheduleKind}) still has an open task. Somebody may have cancelled that task. */
+  /**
+   * Returns whether the schedule's chain of tasks (see {@link ScheduleKind}) still has an open
+   * task. Somebody may have cancelled that task.
+   */
   private CompletionStage<Boolean> isAlive(String name, long chain, List<TaskStatus> statuses) {
     if (statuses.isEmpty()) {
       return CompletableFuture.completedStage(false);
@@ -93,7 +96,8 @@ public final class Schedules {
   }
 
   /**
-   * Stores a schedule, submits the task that waits for the first scheduled time, and marks the schedule as started.
+   * Stores a schedule, submits the task that waits for the first scheduled time, and marks the
+   * schedule as started.
    */
   private CompletionStage<?> start(String name, StoredSchedule schedule, Instant first) {
     Link link = new Link(name, schedule.chain(), first, Optional.empty());
@@ -117,7 +121,9 @@ public final class Schedules {
                     : CompletableFuture.failedStage(failure));
   }
 
-  /** Removes a schedule, and returns whether it existed. Runs that were already submitted continue. */
+  /**
+   * Removes a schedule, and returns whether it existed. Runs that were already submitted continue.
+   */
   public CompletionStage<Boolean> remove(String name) {
     return memory.delete(Task.checkSchedule(name));
   }

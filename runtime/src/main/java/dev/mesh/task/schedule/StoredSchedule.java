@@ -1,6 +1,7 @@
 package dev.mesh.task.schedule;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import dev.mesh.task.schedule.Schedule.Missed;
 import dev.mesh.task.schedule.Schedule.Overlap;
@@ -38,7 +39,7 @@ record StoredSchedule(
       Task.PeerChoice peer,
       int priority,
       Optional<Duration> deadline,
-      Task.Relations relations,
+      Relations relations,
       int retries) {}
 
   static StoredSchedule of(Schedule schedule, long chain, Instant now) {
@@ -73,7 +74,7 @@ record StoredSchedule(
   }
 
   /** Returns whether this schedule has started, and has the same definition as {@code other}. */
-  boolean alreadyDoes(StoredSchedule other) {
+  boolean isStartedAs(StoredSchedule other) {
     return equals(other.started(chain));
   }
 

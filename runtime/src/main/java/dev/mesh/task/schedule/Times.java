@@ -22,7 +22,8 @@ final class Times {
   private final Function<Instant, Optional<Instant>> next;
 
   /**
-   * Returns a scheduled time at or shortly before a given instant, but not necessarily the latest such time.
+   * Returns a scheduled time at or shortly before a given instant, but not necessarily the latest
+   * such time.
    */
   private final Function<Instant, Optional<Instant>> before;
 

@@ -23,8 +23,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Hosts the ledger's {@link Desk}, the scheduler of all tasks, while this peer's replica leads: proposes the desk's entries to
- * the log, and passes committed entries back. Used only on the event loop.
+ * Hosts the ledger's {@link Desk}, the scheduler of all tasks, while this peer's replica leads:
+ * proposes the desk's entries to the log, and passes committed entries back. Used only on the event
+ * loop.
  */
 final class DeskHost implements LeaderService {
   /**

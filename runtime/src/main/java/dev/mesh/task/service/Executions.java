@@ -128,7 +128,9 @@ public final class Executions implements AutoCloseable {
     open.remove(run);
   }
 
-  /** Returns the innermost stack frames of a task's handler; empty if the handler does not run here. */
+  /**
+   * Returns the innermost stack frames of a task's handler; empty if the handler does not run here.
+   */
   public List<String> stackOf(String task) {
     return open.values().stream()
         .filter(it -> it.id().equals(task))

@@ -3,6 +3,7 @@ package dev.mesh.task.service;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
@@ -89,7 +90,10 @@ public final class MeshTasks implements Tasks {
     return open(task, true, Optional.empty()).thenApply(answer -> result(found(answer)));
   }
 
-  /** Returns the notification task that calls the {@code notifyUrl} after {@code task} has ended; empty if there is no such URL. */
+  /**
+   * Returns the notification task that calls the {@code notifyUrl} after {@code task} has ended;
+   * empty if there is no such URL.
+   */
   private static Optional<Task> notification(Task task) {
     return task.relations().notifyUrl().map(url -> new Notification(task.id(), url).toTask());
   }
@@ -132,14 +136,11 @@ public final class MeshTasks implements Tasks {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);
     }
-    List<CompletableFuture<Outcome>> chunk = new ArrayList<>();
-    for (Task task : tasks.subList(first, Math.min(first + CHUNK, tasks.size()))) {
-      chunk.add(enqueueOne(task).toCompletableFuture());
-    }
-    return CompletableFuture.allOf(chunk.toArray(CompletableFuture[]::new))
+    List<Task> chunk = tasks.subList(first, Math.min(first + CHUNK, tasks.size()));
+    return Stages.each(chunk, this::enqueueOne)
         .thenCompose(
             done -> {
-              chunk.forEach(outcome -> outcomes.add(outcome.join()));
+              outcomes.addAll(done);
               return enqueueFrom(first + CHUNK, tasks, outcomes);
             });
   }

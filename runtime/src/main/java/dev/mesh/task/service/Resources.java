@@ -7,7 +7,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Measures the free processor time and heap. Thread-safe. */
 public final class Resources {
-  /** Load changes up to this size are ignored, because every reported change is sent to other peers. */
+  /**
+   * Load changes up to this size are ignored, because every reported change is sent to other peers.
+   */
   private static final double TOLERANCE = 0.2;
 
   /** The load is the mean over at least this time. */

@@ -1,6 +1,6 @@
 package dev.mesh.task.service;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -15,14 +15,11 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** The durable steps in one run of a handler. Thread-safe. */
@@ -31,11 +28,7 @@ final class RunSteps implements DurableSteps {
   private static final String RUN = "run:";
   private static final String VERSION = "version:";
 
-  /** The failures of a call that may succeed later. */
-  private static final Set<Code> TEMPORARY =
-      EnumSet.of(Code.TOO_MUCH, Code.READ_ONLY, Code.UNAVAILABLE);
-
-  /** The pause before such a call is repeated. */
+  /** The pause before a call is repeated after a temporary failure. */
   private static final long PAUSE_MILLIS = 1_000;
 
   /** Ends the handler's run because it waits. */
@@ -49,7 +42,9 @@ final class RunSteps implements DurableSteps {
 
   /** Stores steps in the ledger. */
   interface Store {
-    /** Takes a finished step. {@link RunSteps#stored} is called once the ledger has stored the step. */
+    /**
+     * Takes a finished step. {@link RunSteps#stored} is called once the ledger has stored the step.
+     */
     void add(Step step);
 
     /** Sends the steps that were added, because the handler waits for them. */
@@ -181,7 +176,7 @@ final class RunSteps implements DurableSteps {
   private TaskView submitOnce(String step, Task task) throws InterruptedException {
     boolean submitted = award.steps().awaits().flatMap(Wait::task).equals(Optional.of(task.id()));
     try {
-      return await(tasks.get(task.id()));
+      return Stages.await(tasks.get(task.id()));
     } catch (TasksException e) {
       if (e.code() == Code.NOT_FOUND && !submitted) {
         return submit(step, task);
@@ -192,17 +187,9 @@ final class RunSteps implements DurableSteps {
 
   private TaskView submit(String step, Task task) throws InterruptedException {
     try {
-      return await(tasks.enqueue(task)).view();
+      return Stages.await(tasks.enqueue(task)).view();
     } catch (TasksException e) {
       throw temporary(step, e);
-    }
-  }
-
-  private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
-    try {
-      return stage.toCompletableFuture().get();
-    } catch (ExecutionException e) {
-      throw (TasksException) Failures.unwrap(e);
     }
   }
 
@@ -211,7 +198,7 @@ final class RunSteps implements DurableSteps {
    * failure.
    */
   private TasksException temporary(String step, TasksException failure) {
-    if (TEMPORARY.contains(failure.code())) {
+    if (failure.code().isTemporary()) {
       suspend(Wait.forTime(step, PAUSE_MILLIS));
     }
     return failure;

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Trace;
+import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +23,7 @@ final class TaskContents {
     if (peer.agreement().isPresent()) {
       return of(VerifiedTask.wrap(task));
     }
-    Task.Relations relations = task.relations();
+    Relations relations = task.relations();
     Requirement requirement =
         new Requirement(
             task.kind(),

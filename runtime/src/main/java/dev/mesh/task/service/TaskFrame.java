@@ -38,7 +38,9 @@ sealed interface TaskFrame {
   /** The reply of a peer that does not lead the ledger, with the leader that it knows. */
   record NotLeading(Optional<PeerId> leader) implements TaskFrame {}
 
-  /** The size at which a frame is split into parts. The last item of a part may go beyond this size. */
+  /**
+   * The size at which a frame is split into parts. The last item of a part may go beyond this size.
+   */
   int PART_BYTES = 256 * 1024;
 
   /** The approximate size of an item without its payload or result. */

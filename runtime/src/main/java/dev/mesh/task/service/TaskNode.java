@@ -42,9 +42,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs this peer's state machines for tasks: one for the calls of its applications, the {@link Worker}, and the {@link Desk}. The desk schedules all tasks, and exists only while this peer's replica leads the ledger. The node runs on the event loop of the groups. Every event
- * schedules a turn if none is pending. A turn processes all events since the previous turn, so that many
- * tasks share messages and log entries.
+ * Runs this peer's state machines for tasks: one for the calls of its applications, the {@link
+ * Worker}, and the {@link Desk}. The desk schedules all tasks, and exists only while this peer's
+ * replica leads the ledger. The node runs on the event loop of the groups. Every event schedules a
+ * turn if none is pending. A turn processes all events since the previous turn, so that many tasks
+ * share messages and log entries.
  *
  * <p>Methods that other threads may call are marked with "any thread".
  */
@@ -63,7 +65,7 @@ public final class TaskNode {
    * @param members returns the peers with a replica of the ledger
    * @param present returns the live, failed and stopped workers
    * @param reputation returns the reputation of a peer, 0 to 1
-   * @param witness records the results of handlers at a peer
+   * @param recordRuns records the results of handlers at a peer
    * @param ring returns the ring for tasks that are placed by hash
    * @param callbacks runs the callbacks of callers, which may take long
    */
@@ -73,7 +75,7 @@ public final class TaskNode {
       Supplier<List<PeerId>> members,
       Supplier<WorkerLiveness> present,
       ToDoubleFunction<PeerId> reputation,
-      BiConsumer<PeerId, Desk.RunCounts> witness,
+      BiConsumer<PeerId, Desk.RunCounts> recordRuns,
       Supplier<HashPlacement> ring,
       Executor callbacks) {}
 
@@ -189,7 +191,7 @@ public final class TaskNode {
       turn.get().orders().forEach((to, orders) -> sendParts(to, new Work(desk.term(), orders)));
       turn.get().answers().forEach((to, answers) -> sendParts(to, new Answers(answers)));
       turn.get().lookups().forEach(lookup -> lookUp(desk, lookup));
-      turn.get().runs().forEach(peer.witness());
+      turn.get().runs().forEach(peer.recordRuns());
     }
   }
 
@@ -344,7 +346,8 @@ public final class TaskNode {
   }
 
   /**
-   * Returns whether this peer must look for the leader. It must if it knows no leader. It also must if the known leader is not live, unless a local replica will report the next leader.
+   * Returns whether this peer must look for the leader. It must if it knows no leader. It also must
+   * if the known leader is not live, unless a local replica will report the next leader.
    */
   private boolean mustSeekLeader(WorkerLiveness present) {
     Optional<PeerId> known = leader.get();
@@ -399,7 +402,9 @@ public final class TaskNode {
 
   /** Reports the results and progress of runs to the worker. */
   private final class Runs implements Executions.Listener {
-    /** Does not wake the loop: short runs end before anybody needs to know that they have started. */
+    /**
+     * Does not wake the loop: short runs end before anybody needs to know that they have started.
+     */
     @Override
     public void started(AwardId run) {
       inbox.add(() -> worker.started(run, now()));

@@ -35,7 +35,8 @@ record TaskSpans(Optional<Span> attempt) {
   }
 
   /**
-   * Records the wait, and starts the attempt. For the first attempt, the wait begins when the task is submitted; for a later attempt, when the task is awarded to the peer.
+   * Records the wait, and starts the attempt. For the first attempt, the wait begins when the task
+   * is submitted; for a later attempt, when the task is awarded to the peer.
    */
   static TaskSpans start(Execution.Run run) {
     return run.award()

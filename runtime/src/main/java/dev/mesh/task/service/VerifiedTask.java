@@ -6,6 +6,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Agreement;
+import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import java.time.Instant;
@@ -30,7 +31,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
 
   /** Returns the task that the ledger keeps in the place of {@code task}. */
   static Task wrap(Task task) {
-    Task.Relations all = task.relations();
+    Relations all = task.relations();
     Terms terms = new Terms(task.kind(), task.peer(), task.priority(), task.retries(), all.limit());
     return new Task(
         task.id(),
@@ -39,7 +40,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
         Task.of(KIND).peer(),
         task.priority(),
         task.timing(),
-        new Task.Relations(
+        new Relations(
             all.after(),
             all.anyEnd(),
             Optional.empty(),
@@ -58,7 +59,10 @@ public record VerifiedTask(Terms terms, Bytes payload) {
     return terms.peer().agreement().orElseThrow();
   }
 
-  /** Returns the task for one run. The task avoids the peers in {@code taken}, which already have a run. */
+  /**
+   * Returns the task for one run. The task avoids the peers in {@code taken}, which already have a
+   * run.
+   */
   public Task run(String id, Set<PeerId> taken, Optional<Instant> deadline) {
     List<String> avoided =
         Stream.concat(terms.peer().avoided().stream(), taken.stream().map(PeerId::value))
@@ -72,7 +76,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
             terms.peer().capabilities(), terms.peer().placement(), avoided, Optional.empty()),
         terms.priority(),
         new Task.Timing(Optional.empty(), deadline),
-        new Task.Relations(
+        new Relations(
             List.of(), false, terms.limit(), Optional.empty(), Optional.empty(), Optional.empty()),
         terms.retries());
   }

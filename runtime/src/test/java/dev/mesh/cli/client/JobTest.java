@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** A job continues while peers come and go. */
 class JobTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final RecordingListener record = new RecordingListener();
   private FakePeer first;
@@ -52,7 +52,7 @@ class JobTest {
   void continuesWithAnotherPeerWhenOneDies() {
     int count = 1_500;
     record.atEnd(300, first::close);
-    new Job(client(PATIENCE), PATIENCE, record).run(tasks(count));
+    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks(count));
     assertEquals(count, record.ended.size());
     assertEquals(count, record.accepted.size());
   }
@@ -60,7 +60,7 @@ class JobTest {
   @Test
   void submitsTasksAgainIfTheMeshHadTooMany() {
     first.fakeTasks().failWith(new TasksException(TasksException.Code.TOO_MUCH, "later"), 7);
-    new Job(client(PATIENCE), PATIENCE, record).run(tasks(10));
+    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks(10));
     assertEquals(10, record.ended.size());
     assertEquals(0, record.refused.size());
   }
@@ -76,14 +76,14 @@ class JobTest {
   @Test
   void reportsAnAcceptedTaskThatIsUnknownAsLost() {
     first.fakeTasks().lose("t3");
-    new Job(client(PATIENCE), PATIENCE, record).run(tasks(10));
+    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks(10));
     assertEquals(9, record.ended.size());
     assertEquals(Set.of("t3"), record.lost);
   }
 
   @Test
   void reportsTasksInTheirOrder() {
-    Job job = new Job(client(PATIENCE), PATIENCE, record, new Job.Mode(true, false));
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record, new Job.Mode(true, false));
     List<String> ended = new ArrayList<>();
     record.onEnd = ended::add;
     job.run(tasks(1_200));
@@ -92,7 +92,7 @@ class JobTest {
 
   @Test
   void reportsATaskTwiceThatWasSubmittedTwice() {
-    Job job = new Job(client(PATIENCE), PATIENCE, record, new Job.Mode(true, false));
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record, new Job.Mode(true, false));
     List<ObjectNode> twice = new ArrayList<>();
     tasks(2).forEachRemaining(twice::add);
     tasks(2).forEachRemaining(twice::add);
@@ -102,7 +102,7 @@ class JobTest {
 
   @Test
   void cancelsTheTasksThatHaveNotEnded() throws Exception {
-    Job job = new Job(client(PATIENCE), PATIENCE, record);
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record);
     List<ObjectNode> stuck =
         IntStream.range(0, 20)
             .mapToObj(i -> Console.MAPPER.createObjectNode().put("id", "s" + i).put("kind", "none"))
@@ -134,9 +134,9 @@ class JobTest {
     assertTrue(record.ended.size() <= Job.MAX_OPEN);
   }
 
-  private MeshClient client(Duration patience) {
+  private MeshClient client(Duration retryTimeout) {
     List<URI> peers = List.of(URI.create(first.url()), URI.create(second.url()));
-    return new MeshClient(peers, Credentials.NONE, patience);
+    return new MeshClient(peers, Credentials.NONE, retryTimeout);
   }
 
   private static Iterator<ObjectNode> tasks(int count) {

@@ -131,7 +131,10 @@ class ReplicaBalancerTest {
             machine.apply(machine.appliedIndex() + 1, List.of(command.encode())).get(0)));
   }
 
-  /** Waits until every group is where the ring of {@code peers} places it, and the directory has recorded this placement. */
+  /**
+   * Waits until every group is where the ring of {@code peers} places it, and the directory has
+   * recorded this placement.
+   */
   private void awaitSettled(PeerId... peers) {
     TreeMap<PeerId, String> zones = new TreeMap<>();
     List.of(peers).forEach(peer -> zones.put(peer, "zone-of-" + peer));

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests streams that use TLS in the same way as Pekko's remoting. There are two self-signed certificates:
- * the mesh's, and a stranger's.
+ * Tests streams that use TLS in the same way as Pekko's remoting. There are two self-signed
+ * certificates: the mesh's, and a stranger's.
  */
 class LinkTlsTest {
   private static final String PASSWORD = "changeit";
@@ -124,7 +124,9 @@ class LinkTlsTest {
     assertRefused(LinkTls.NONE);
   }
 
-  /** Asserts that a peer with these TLS settings is refused, and that none of its messages arrives. */
+  /**
+   * Asserts that a peer with these TLS settings is refused, and that none of its messages arrives.
+   */
   private void assertRefused(LinkTls caller) {
     LinkEndpoints.Endpoint a = endpoints.open(A, LinkEndpoints.MESH, 0, caller);
     LinkEndpoints.Endpoint b = endpoints.open(B, LinkEndpoints.MESH, 0, tls(ours, ours));

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the discovery actor of one peer. The test plays a second peer, in another actor system. */
 class DiscoveryActorTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int VERSION = Hello.PROTOCOL_VERSION;
   private static final PeerId SELF = new PeerId("self");
   private static final PeerId OTHER = new PeerId("other");
@@ -117,7 +117,7 @@ class DiscoveryActorTest {
   }
 
   private <R extends Report> R awaitReport(Class<R> kind) {
-    await().atMost(PATIENCE).until(() -> reports.stream().anyMatch(kind::isInstance));
+    await().atMost(TIMEOUT).until(() -> reports.stream().anyMatch(kind::isInstance));
     return reports.stream().filter(kind::isInstance).map(kind::cast).findFirst().orElseThrow();
   }
 
@@ -152,19 +152,21 @@ class DiscoveryActorTest {
     assertRefused();
   }
 
-  /** Checks that a refused peer is not added to the known peers, but still gets an answer, so that it can report the reason. */
+  /**
+   * Checks that a refused peer is not added to the known peers, but still gets an answer, so that
+   * it can report the reason.
+   */
   private void assertRefused() {
-    assertEquals(
-        new Seen(OTHER, ReputationEvent.REFUSED_MESSAGE, 1), seen.receiveMessage(PATIENCE));
-    await().atMost(PATIENCE).until(() -> !hello().wantsAnswer());
+    assertEquals(new Seen(OTHER, ReputationEvent.REFUSED_MESSAGE, 1), seen.receiveMessage(TIMEOUT));
+    await().atMost(TIMEOUT).until(() -> !hello().wantsAnswer());
     assertEquals(Optional.empty(), refs.address(OTHER));
   }
 
   @Test
   void foundsTheMeshWithAPeerOfTheSameNameAndSavesIt() {
     say("mine", VERSION, announcement(Optional.empty()));
-    await().atMost(PATIENCE).until(() -> refs.address(OTHER).isPresent());
-    await().atMost(PATIENCE).until(() -> hello().announcement().candidate().isPresent());
+    await().atMost(TIMEOUT).until(() -> refs.address(OTHER).isPresent());
+    await().atMost(TIMEOUT).until(() -> hello().announcement().candidate().isPresent());
     say("mine", VERSION, announcement(Optional.of(BOTH)));
     FoundedMesh mesh = awaitReport(Report.Founded.class).mesh();
     assertEquals(BOTH, mesh.founders());
@@ -172,7 +174,7 @@ class DiscoveryActorTest {
     assertEquals(Optional.of(BOTH), metadata.promise());
     assertEquals(Optional.of(mesh), metadata.mesh());
     assertEquals(List.of(new Contact(OTHER, 1, address(otherKit))), metadata.contacts());
-    await().atMost(PATIENCE).until(() -> hello().announcement().mesh().equals(Optional.of(mesh)));
+    await().atMost(TIMEOUT).until(() -> hello().announcement().mesh().equals(Optional.of(mesh)));
     refusesAnotherMeshOfTheSameName();
   }
 
@@ -199,7 +201,7 @@ class DiscoveryActorTest {
     discovery.tell(new PeerStops(SELF, 1));
     discovery.tell(new PeerStops(OTHER, 8));
     discovery.tell(new PeerStops(OTHER, 7));
-    await().atMost(PATIENCE).until(() -> peer.state().hasStopped(OTHER, 7));
+    await().atMost(TIMEOUT).until(() -> peer.state().hasStopped(OTHER, 7));
     assertFalse(peer.state().hasStopped(stranger, 1));
     assertFalse(peer.state().hasStopped(SELF, 1));
     assertFalse(peer.state().hasStopped(OTHER, 8));
@@ -211,7 +213,7 @@ class DiscoveryActorTest {
     say("mine", VERSION, announcement(Optional.of(BOTH)));
     Cluster cluster = Cluster.get(kit.system());
     cluster.manager().tell(Join.create(cluster.selfMember().address()));
-    await().atMost(PATIENCE).until(() -> cluster.selfMember().status() == MemberStatus.up());
+    await().atMost(TIMEOUT).until(() -> cluster.selfMember().status() == MemberStatus.up());
     assertFalse(reports.stream().anyMatch(Report.SystemObsolete.class::isInstance));
     cluster.manager().tell(new Down(cluster.selfMember().address()));
     assertEquals(
@@ -222,14 +224,14 @@ class DiscoveryActorTest {
   void doesNotReportAnApplicationThatLeavesItsCluster() {
     Cluster cluster = Cluster.get(kit.system());
     cluster.manager().tell(Join.create(cluster.selfMember().address()));
-    await().atMost(PATIENCE).until(() -> cluster.selfMember().status() == MemberStatus.up());
+    await().atMost(TIMEOUT).until(() -> cluster.selfMember().status() == MemberStatus.up());
     kit.system().terminate();
-    await().atMost(PATIENCE).until(() -> kit.system().whenTerminated().isCompleted());
+    await().atMost(TIMEOUT).until(() -> kit.system().whenTerminated().isCompleted());
     assertFalse(reports.stream().anyMatch(Report.SystemObsolete.class::isInstance));
   }
 
   private Hello hello() {
-    return other.receiveMessage(PATIENCE).hello();
+    return other.receiveMessage(TIMEOUT).hello();
   }
 
   private Void say(String mesh, int version, Announcement announcement) {

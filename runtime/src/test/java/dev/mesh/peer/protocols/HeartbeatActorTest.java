@@ -154,10 +154,10 @@ class HeartbeatActorTest {
     await().until(() -> healthAt(A, C) == Health.FAILED && healthAt(B, C) == Health.FAILED);
     cutOff.clear();
     await().until(() -> healthAt(A, C) == Health.UP && healthAt(B, C) == Health.UP);
-    assertTrue(hasEvent(C, MeshEvent.Condemned.class::isInstance));
+    assertTrue(hasEvent(C, MeshEvent.FailureRefuted.class::isInstance));
     assertEquals(1, seenAt(A, C).incarnation().life());
     assertTrue(seenAt(A, C).incarnation().compareTo(Incarnation.first(1)) > 0);
-    assertFalse(hasEvent(A, MeshEvent.Condemned.class::isInstance));
+    assertFalse(hasEvent(A, MeshEvent.FailureRefuted.class::isInstance));
   }
 
   @Test

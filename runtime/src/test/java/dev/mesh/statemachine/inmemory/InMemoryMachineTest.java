@@ -82,14 +82,14 @@ class InMemoryMachineTest {
     machine.advance(2);
     assertEquals(2, machine.appliedIndex());
     Bytes answer = machine.query(Bytes.utf8("a")).toCompletableFuture().join();
-    assertEquals("2", QueryAnswer.read(answer).asUtf8());
+    assertEquals("2", MachineAnswer.read(answer).asUtf8());
   }
 
   @Test
   void reportsWhyAQueryFails() {
     Bytes answer = machine.query(Bytes.utf8("x")).toCompletableFuture().join();
     IllegalArgumentException failure =
-        assertThrows(IllegalArgumentException.class, () -> QueryAnswer.read(answer));
+        assertThrows(IllegalArgumentException.class, () -> MachineAnswer.read(answer));
     assertEquals("the machine cannot answer: nobody counted x", failure.getMessage());
   }
 
@@ -219,7 +219,7 @@ class InMemoryMachineTest {
     CompletableFuture<Long> installed = writer.finish(LABEL).toCompletableFuture();
     assertThrows(CompletionException.class, installed::join);
     Bytes answer = other.query(Bytes.utf8("present")).toCompletableFuture().join();
-    assertEquals("1", QueryAnswer.read(answer).asUtf8());
+    assertEquals("1", MachineAnswer.read(answer).asUtf8());
   }
 
   private long install(SnapshotWriter writer) {

@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** Tests schedules. A schedule is a chain of tasks ("links"), each of which waits for one scheduled time. The test takes the role of the ledger and runs these tasks. */
+/**
+ * Tests schedules. A schedule is a chain of tasks ("links"), each of which waits for one scheduled
+ * time. The test takes the role of the ledger and runs these tasks.
+ */
 class ScheduleKindTest {
   private final FakeTasks tasks = new FakeTasks(Map.of("echo", Task::payload));
   private Instant now = Instant.parse("2026-01-01T00:30:00Z");

@@ -45,7 +45,10 @@ class ScheduleSimulationTest {
   private Instant clock = START;
   private boolean faults = true;
 
-  /** The links whose handler has returned a result. A link is the task that waits for one scheduled time. */
+  /**
+   * The links whose handler has returned a result. A link is the task that waits for one scheduled
+   * time.
+   */
   private final Set<String> ended = new HashSet<>();
 
   static Stream<Long> seeds() {
@@ -101,7 +104,9 @@ class ScheduleSimulationTest {
     return due().stream().filter(link -> !ended.contains(link.id())).findFirst();
   }
 
-  /** Returns the links that the ledger may award now, and the links that old workers may still run. */
+  /**
+   * Returns the links that the ledger may award now, and the links that old workers may still run.
+   */
   private List<Task> due() {
     return ledger.submitted().stream()
         .filter(task -> task.kind().equals(ScheduleKind.NAME))

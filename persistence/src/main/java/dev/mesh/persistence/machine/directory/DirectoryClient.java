@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads and changes the directory from any peer. Calls fail in the same ways as calls to {@link ReplicatedLog}. A
- * change whose outcome is unknown can be sent again. Thread-safe.
+ * Reads and changes the directory from any peer. Calls fail in the same ways as calls to {@link
+ * ReplicatedLog}. A change whose outcome is unknown can be sent again. Thread-safe.
  */
 public final class DirectoryClient {
   private final ReplicatedLogExtension logs;

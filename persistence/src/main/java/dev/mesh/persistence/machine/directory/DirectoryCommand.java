@@ -31,9 +31,11 @@ public sealed interface DirectoryCommand {
   }
 
   /**
-   * Founds the mesh. Refused if the mesh was already founded with a different number of sliced groups (the groups among which the data is divided). That number can never change.
+   * Founds the mesh. Refused if the mesh was already founded with a different number of sliced
+   * groups (the groups among which the data is divided). That number can never change.
    *
-   * @param directory the first directory: version 0, with group 0, all sliced groups, and the group of the task ledger
+   * @param directory the first directory: version 0, with group 0, all sliced groups, and the group
+   *     of the task ledger
    */
   record FoundMesh(Directory directory) implements DirectoryCommand {
     static final int KIND = 1;
@@ -46,7 +48,8 @@ public sealed interface DirectoryCommand {
 
   /**
    * Adds a peer to the registry, or updates the address and zone of a registered peer. Registering
-   * again does not cancel a {@link Leave}. If a new peer has the name and address of a registered peer, the registered peer must have lost its disk, and the new peer replaces it.
+   * again does not cancel a {@link Leave}. If a new peer has the name and address of a registered
+   * peer, the registered peer must have lost its disk, and the new peer replaces it.
    *
    * @param address {@code host:port} of the peer's remoting, at most 255 characters
    * @param zone at most 255 characters

@@ -14,7 +14,10 @@ import java.util.UUID;
 final class ActorState {
   private static final UUID NONE = new UUID(0, 0);
 
-  /** The current epoch. Each {@link JournalCommand.Claim} raises it by 1 and so fences earlier writers. */
+  /**
+   * The current epoch. Each {@link JournalCommand.Claim} raises it by 1 and so fences earlier
+   * writers.
+   */
   long epoch;
 
   /** The nonce of the last claim. */
@@ -32,7 +35,10 @@ final class ActorState {
   /** All events up to this one are deleted. At most {@link #highestSeqNr}. */
   long deletedTo;
 
-  /** The first sequence number of the oldest run (the events of one append) that is still in the {@link CommitOrder}. */
+  /**
+   * The first sequence number of the oldest run (the events of one append) that is still in the
+   * {@link CommitOrder}.
+   */
   long firstRun = 1;
 
   /** The first sequence number of the last append, which ended at {@link #highestSeqNr}. */

@@ -9,9 +9,9 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * The events of a group in the order in which they were committed, for Pekko's {@code eventsBySlices} queries. Each
- * event has a commit number, counted from 1 in its group. The numbers are the same at every replica
- * and are never used again.
+ * The events of a group in the order in which they were committed, for Pekko's {@code
+ * eventsBySlices} queries. Each event has a commit number, counted from 1 in its group. The numbers
+ * are the same at every replica and are never used again.
  *
  * <p>The events of one append are called a run. A run has consecutive commit numbers and two rows:
  * one is found by the commit number of the run's last event, the other by the persistence id. Used

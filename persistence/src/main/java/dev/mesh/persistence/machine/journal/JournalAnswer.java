@@ -5,7 +5,8 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * The answer to a {@link JournalCommand}: its outcome and the resulting state of the persistent actor.
+ * The answer to a {@link JournalCommand}: its outcome and the resulting state of the persistent
+ * actor.
  *
  * @param epoch the epoch that began with the last {@link JournalCommand.Claim}
  * @param highestSeqNr the last event that was ever appended; 0 if there is none
@@ -16,7 +17,9 @@ public record JournalAnswer(Status status, long epoch, long highestSeqNr, long d
   public enum Status {
     /** The command was applied, now or when it was first committed. */
     DONE,
-    /** A later recovery has claimed the persistence id, or another actor writes with the same id. */
+    /**
+     * A later recovery has claimed the persistence id, or another actor writes with the same id.
+     */
     FENCED,
     /** Other events already have these sequence numbers. */
     CONFLICT,

@@ -12,9 +12,11 @@ import java.util.zip.CRC32C;
 
 /**
  * A change of the journal, answered with a {@link JournalAnswer}. A command may be committed more
- * than once: a repetition changes nothing and gets the same answer. This guarantee ends once another command of the same kind is applied for the same persistence id.
+ * than once: a repetition changes nothing and gets the same answer. This guarantee ends once
+ * another command of the same kind is applied for the same persistence id.
  *
- * <p>The encoding is one byte for the {@code MachinePart} number and the format version, one byte for the kind of command, and then the fields in order.
+ * <p>The encoding is one byte for the {@code MachinePart} number and the format version, one byte
+ * for the kind of command, and then the fields in order.
  */
 public sealed interface JournalCommand {
   /** The first byte of each command: machine part 0, format version 1. */
@@ -118,8 +120,8 @@ public sealed interface JournalCommand {
 
   /**
    * Stores one part of a snapshot. Parts must come in order. With its last part the snapshot
-   * becomes visible and replaces any other snapshot with the same sequence number. The next save deletes
-   * the parts of an unfinished snapshot.
+   * becomes visible and replaces any other snapshot with the same sequence number. The next save
+   * deletes the parts of an unfinished snapshot.
    *
    * @param part numbered from 0
    * @param of the number of parts

@@ -19,8 +19,8 @@ import java.util.UUID;
  *   <li>{@code 7}: the last commit number
  * </ul>
  *
- * In rows 2 to 5 the id is prefixed with its length (2 bytes). Numbers take 8 bytes, save ids 16 and
- * parts 4. {@code GroupKeys} says where a group's rows lie in the peer's store.
+ * In rows 2 to 5 the id is prefixed with its length (2 bytes). Numbers take 8 bytes, save ids 16
+ * and parts 4. {@code GroupKeys} says where a group's rows lie in the peer's store.
  */
 final class JournalKeys {
   private static final byte ACTOR = 1;

@@ -20,7 +20,10 @@ import dev.mesh.protocols.Bytes;
  * </ul>
  */
 public final class JournalMachine implements MachinePart {
-  /** The number of this {@link MachinePart}: the high four bits of the first byte of its commands, queries and keys. */
+  /**
+   * The number of this {@link MachinePart}: the high four bits of the first byte of its commands,
+   * queries and keys.
+   */
   private static final int NUMBER = 0;
 
   /** The maximum number of cached {@link ActorState}s, about 300 bytes each. */
@@ -113,8 +116,9 @@ public final class JournalMachine implements MachinePart {
   }
 
   /**
-   * Appends events that directly follow the last stored event. The first append of an epoch decides which
-   * actor incarnation may write in that epoch. A repetition of the last append changes nothing.
+   * Appends events that directly follow the last stored event. The first append of an epoch decides
+   * which actor incarnation may write in that epoch. A repetition of the last append changes
+   * nothing.
    */
   private Status append(JournalCommand.Append append, ActorState actor, GroupChanges changes) {
     boolean hasWriter = !actor.writer.isEmpty();

@@ -8,7 +8,8 @@ import java.util.List;
 import org.apache.pekko.persistence.typed.PersistenceId;
 
 /**
- * A query of the journal, answered by one replica. Long answers are read in pages. A page stays within the query's limit, but always includes the first item, however large it is.
+ * A query of the journal, answered by one replica. Long answers are read in pages. A page stays
+ * within the query's limit, but always includes the first item, however large it is.
  */
 public sealed interface JournalQuery {
   /** The first byte of each query: {@code MachinePart} number 0, format version 1. */

@@ -8,9 +8,15 @@ import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads one page of the events that match a {@link JournalQuery.Slices} query, in {@link CommitOrder}. */
+/**
+ * Reads one page of the events that match a {@link JournalQuery.Slices} query, in {@link
+ * CommitOrder}.
+ */
 final class SlicesScan {
-  /** The maximum number of runs (appends) read for one page. Limits the work of a query that matches few events. */
+  /**
+   * The maximum number of runs (appends) read for one page. Limits the work of a query that matches
+   * few events.
+   */
   private static final int MAX_RUNS = 4096;
 
   private final GroupView view;

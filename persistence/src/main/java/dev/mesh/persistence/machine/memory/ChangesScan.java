@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Collects one page of changes for a watcher. Only the latest value of a key is stored. Therefore a put is left out if the key was changed later, and a deletion is left out if the key exists again.
+ * Collects one page of changes for a watcher. Only the latest value of a key is stored. Therefore a
+ * put is left out if the key was changed later, and a deletion is left out if the key exists again.
  */
 final class ChangesScan implements GroupView.Visitor {
   /** The maximum number of changes read for one page. Many may belong to other namespaces. */

@@ -10,7 +10,8 @@ import java.util.List;
  * A change of the shared memory, answered with a {@link MemoryAnswer}. The commands are not
  * idempotent, so any command that may be retried is sent in a client session.
  *
- * <p>The encoding is one byte for the {@code MachinePart} number and the format version, one byte for the kind of command, and then the fields in order. Names are UTF-8.
+ * <p>The encoding is one byte for the {@code MachinePart} number and the format version, one byte
+ * for the kind of command, and then the fields in order. Names are UTF-8.
  */
 public sealed interface MemoryCommand {
   /** The first byte of each command: machine part 1, format version 1. */
@@ -153,7 +154,10 @@ public sealed interface MemoryCommand {
     }
   }
 
-  /** Deletes entries of ended sessions. An entry stays if it is no longer bound to one of these sessions. */
+  /**
+   * Deletes entries of ended sessions. An entry stays if it is no longer bound to one of these
+   * sessions.
+   */
   record DropOrphans(List<String> sessions, List<Due> due) implements MemoryCommand {
     static final int KIND = 6;
 
@@ -169,7 +173,8 @@ public sealed interface MemoryCommand {
   }
 
   /**
-   * Deletes entries that have expired. An entry stays if a write has extended its lifetime after the list {@code due} was made.
+   * Deletes entries that have expired. An entry stays if a write has extended its lifetime after
+   * the list {@code due} was made.
    *
    * @param nowMillis the clock of the peer that sends the command; replicas read no clock
    */

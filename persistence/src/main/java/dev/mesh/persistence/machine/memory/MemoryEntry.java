@@ -7,7 +7,8 @@ import dev.mesh.protocols.Bytes;
 /**
  * The value of a key.
  *
- * @param version 1 or more; each write of the key gives it a higher version, even if the key was deleted in between
+ * @param version 1 or more; each write of the key gives it a higher version, even if the key was
+ *     deleted in between
  */
 public record MemoryEntry(long version, Bytes value, Lifetime lifetime) {
   int size() {

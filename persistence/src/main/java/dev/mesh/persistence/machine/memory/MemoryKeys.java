@@ -17,9 +17,10 @@ import java.util.Arrays;
  *   <li>{@code 0x15}, session, namespace, key: marks an entry that ends with a session
  * </ul>
  *
- * Each namespace and session is prefixed with its length (2 bytes). With this layout, entries are sorted by the bytes of
- * their keys, expiries by time and changes by revision. The namespace decides which group has an
- * entry. {@code GroupKeys} says where a group's rows lie in the peer's store.
+ * Each namespace and session is prefixed with its length (2 bytes). With this layout, entries are
+ * sorted by the bytes of their keys, expiries by time and changes by revision. The namespace
+ * decides which group has an entry. {@code GroupKeys} says where a group's rows lie in the peer's
+ * store.
  */
 final class MemoryKeys {
   private static final byte ENTRY = 0x11;
@@ -77,7 +78,10 @@ final class MemoryKeys {
         ByteBuffer.allocate(first.length + nameSize(namespace, key)).put(first), namespace, key);
   }
 
-  /** Returns the start of the key range of a session's bindings: the rows that mark the entries that end with the session. */
+  /**
+   * Returns the start of the key range of a session's bindings: the rows that mark the entries that
+   * end with the session.
+   */
   static byte[] bindingsOf(String session) {
     return name(ByteBuffer.allocate(1 + nameSize(session, "")).put(BINDING), session, "");
   }

@@ -24,7 +24,8 @@ import java.util.function.Predicate;
  *   <li>Where a value is stored: {@link MemoryKeys}.
  *   <li>When a write is accepted: {@link #put}, {@link #delete}, {@link #add} and {@link
  *       #transact}.
- *   <li>How an entry expires or ends with its session: {@link #expire}. The entry stays visible until that method deletes it.
+ *   <li>How an entry expires or ends with its session: {@link #expire}. The entry stays visible
+ *       until that method deletes it.
  *   <li>How reads, lists and watches are answered: {@link MemoryQueries}.
  * </ul>
  *
@@ -136,7 +137,10 @@ public final class MemoryMachine implements MachinePart {
     return new MemoryAnswer(answer.status(), answer.number(), sum);
   }
 
-  /** Parses a counter. Accepts only ASCII digits, because replicas on different JDKs may disagree about other digits. */
+  /**
+   * Parses a counter. Accepts only ASCII digits, because replicas on different JDKs may disagree
+   * about other digits.
+   */
   private static long parseCounter(Bytes value) {
     return Long.parseLong(new String(value.toArray(), StandardCharsets.US_ASCII).trim());
   }
@@ -246,7 +250,10 @@ public final class MemoryMachine implements MachinePart {
     return indexes;
   }
 
-  /** Stores a change for watchers under the revision of {@code next}. Drops the oldest change if there are more than {@link #CHANGES_KEPT}. */
+  /**
+   * Stores a change for watchers under the revision of {@code next}. Drops the oldest change if
+   * there are more than {@link #CHANGES_KEPT}.
+   */
   private void recordChange(MemoryTotals next, Row change, GroupChanges changes) {
     totals = next;
     changed = true;

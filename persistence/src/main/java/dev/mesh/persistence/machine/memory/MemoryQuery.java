@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A query of the shared memory, answered by one replica. Long answers are read in pages. A page stays within the query's limit, but always includes the first item, however large it is.
+ * A query of the shared memory, answered by one replica. Long answers are read in pages. A page
+ * stays within the query's limit, but always includes the first item, however large it is.
  */
 public sealed interface MemoryQuery {
   /** The first byte of each query: {@code MachinePart} number 1, format version 1. */
@@ -234,7 +235,8 @@ public sealed interface MemoryQuery {
   record ChangedKey(long revision, String namespace, String key) {}
 
   /**
-   * Changed keys, with consecutive revisions. If the oldest requested changes are no longer stored, the page begins at a later revision.
+   * Changed keys, with consecutive revisions. If the oldest requested changes are no longer stored,
+   * the page begins at a later revision.
    *
    * @param more whether other changes follow
    */

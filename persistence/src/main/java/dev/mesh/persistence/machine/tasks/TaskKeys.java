@@ -46,7 +46,10 @@ final class TaskKeys {
     return text(GROUP, name);
   }
 
-  /** Returns a key that sorts after the keys of all open tasks and before the keys of all task groups. */
+  /**
+   * Returns a key that sorts after the keys of all open tasks and before the keys of all task
+   * groups.
+   */
   static byte[] firstGroup() {
     return new byte[] {GROUP};
   }

@@ -27,8 +27,9 @@ import java.util.concurrent.Executor;
 
 /**
  * The replicated state machine of a task ledger. The state is in memory, and the log makes it
- * durable. When the log has grown long, a checkpoint stores all changes since the previous checkpoint, so that the log can be truncated. A task that ends before the next checkpoint therefore
- * never gets a row of its own.
+ * durable. When the log has grown long, a checkpoint stores all changes since the previous
+ * checkpoint, so that the log can be truncated. A task that ends before the next checkpoint
+ * therefore never gets a row of its own.
  */
 public final class TaskMachine implements StateMachine {
   private final GroupStore store;
@@ -111,7 +112,7 @@ public final class TaskMachine implements StateMachine {
 
   /** Writes a checkpoint, unless the state is about to be replaced. */
   @Override
-  public void requestSnapshot(boolean pressing) {
+  public void requestSnapshot(boolean isUrgent) {
     if (installing) {
       return;
     }

@@ -46,7 +46,10 @@ class TaskMachineTest {
   @TempDir Path folder;
   private long calls;
 
-  /** Passes a call to a {@link Desk}, which turns calls into log entries, and applies the resulting entry. */
+  /**
+   * Passes a call to a {@link Desk}, which turns calls into log entries, and applies the resulting
+   * entry.
+   */
   private void apply(TaskMachine machine, Call call) {
     Desk desk =
         new Desk(

@@ -7,7 +7,8 @@ import java.util.OptionalDouble;
  *
  * @param epoch the epoch of {@link Aggregation} that computed them
  * @param roundsOld the number of rounds since the peers were asked for the value
- * @param count the number of peers that have the value; empty if the epoch had no root (the peer that contributes the reference weight)
+ * @param count the number of peers that have the value; empty if the epoch had no root (the peer
+ *     that contributes the reference weight)
  * @param sum empty if the epoch had no root
  */
 public record Aggregate(

@@ -21,12 +21,12 @@ import java.util.TreeMap;
  * the root, contributes a weight of 1 in total. If several peers consider themselves the root, the
  * result is corrected by their number; if no peer does, count and sum stay unknown.
  *
- * <p>Push-sum is correct only while no part of the sums (the "mass") is lost. A peer therefore repeats each share (the half that it has sent) until it is
- * acknowledged, and a receiver counts it once. The mass of a peer that died is lost until the next
- * epoch, in which all peers start again with their current values (Jelasity, Montresor and Babaoglu
- * 2005, §4). A peer that hears of a later epoch joins it. After enough rounds to converge, the
- * epoch is idle: no new shares are sent until a peer's contribution changes or the epoch reaches
- * its maximum length.
+ * <p>Push-sum is correct only while no part of the sums (the "mass") is lost. A peer therefore
+ * repeats each share (the half that it has sent) until it is acknowledged, and a receiver counts it
+ * once. The mass of a peer that died is lost until the next epoch, in which all peers start again
+ * with their current values (Jelasity, Montresor and Babaoglu 2005, §4). A peer that hears of a
+ * later epoch joins it. After enough rounds to converge, the epoch is idle: no new shares are sent
+ * until a peer's contribution changes or the epoch reaches its maximum length.
  *
  * <p>Used by one thread at a time. State and messages are bounded, whatever the size of the mesh.
  */
@@ -41,7 +41,7 @@ public final class Aggregation {
    * An epoch lasts at most this many times its usual length, because shares may have been lost with
    * a peer.
    */
-  private static final long MAX_REST = 20;
+  private static final long MAX_AGE_EPOCHS = 20;
 
   private static final int FIRST_SEQUENCE_BOUND = 1 << 30;
 
@@ -148,7 +148,7 @@ public final class Aggregation {
       startEpoch(0, sample);
     } else if (ageOf(current.get()) >= length) {
       finished = current;
-      if (!sample.equals(contributed) || ageOf(current.get()) >= MAX_REST * length) {
+      if (!sample.equals(contributed) || ageOf(current.get()) >= MAX_AGE_EPOCHS * length) {
         startEpoch(current.get().number() + 1, sample);
       }
     }

@@ -11,7 +11,8 @@ import java.util.TreeMap;
 
 /**
  * The signatures of a quorum for one vote. In a prepared certificate, the primary's signature is
- * that of its PRE-PREPARE. When sent as a separate message, a certificate proves a stable checkpoint.
+ * that of its PRE-PREPARE. When sent as a separate message, a certificate proves a stable
+ * checkpoint.
  */
 public record Certificate(Vote vote, SortedMap<PeerId, Bytes> signatures) implements PbftMessage {
   /** The checkpoint before the first request, which needs no proof. */

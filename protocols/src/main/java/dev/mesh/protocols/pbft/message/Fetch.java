@@ -5,7 +5,8 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 
 /**
- * Asks for the bytes with this digest: the batch of a sequence number, or a part of the checkpoint at that sequence number.
+ * Asks for the bytes with this digest: the batch of a sequence number, or a part of the checkpoint
+ * at that sequence number.
  */
 public record Fetch(long sequence, Bytes digest) implements PbftMessage {
   @Override

@@ -58,7 +58,8 @@ public final class PbftCodec {
   }
 
   /**
-   * Begins signed content with protocol, group and kind, so that the signature is not valid in any other context.
+   * Begins signed content with protocol, group and kind, so that the signature is not valid in any
+   * other context.
    */
   static BinaryWriter beginSigned(Bytes groupId, Class<? extends PbftMessage> type) {
     return new BinaryWriter(128).bytes(PROTOCOL).bytes(groupId).u8(TYPES.indexOf(type));

@@ -4,8 +4,8 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 
 /**
- * A replica's stable checkpoint and wanted view, sent to a replica that has lost its disk. The nonce proves that the answer is
- * fresh.
+ * A replica's stable checkpoint and wanted view, sent to a replica that has lost its disk. The
+ * nonce proves that the answer is fresh.
  */
 public record RecoveryAnswer(long nonce, long stable, long wantedView) implements PbftMessage {
   @Override

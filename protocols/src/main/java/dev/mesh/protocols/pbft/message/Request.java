@@ -7,7 +7,8 @@ import dev.mesh.protocols.Bytes;
 /**
  * A command that a client has signed.
  *
- * @param number grows within the lane; a request is executed only if its number is greater than that of every request executed in the lane before
+ * @param number grows within the lane; a request is executed only if its number is greater than
+ *     that of every request executed in the lane before
  */
 public record Request(Lane lane, long number, Bytes command, Bytes signature)
     implements PbftMessage {

@@ -5,8 +5,8 @@ import dev.mesh.protocols.BinaryWriter;
 import java.util.Optional;
 
 /**
- * A report of a replica's view and progress. Each replica sends a report at every tick, and the others answer with what the
- * sender lacks.
+ * A report of a replica's view and progress. Each replica sends a report at every tick, and the
+ * others answer with what the sender lacks.
  *
  * @param isActive whether the view has begun; false while the replica waits for the NEW-VIEW
  * @param wantedView greater than {@code view} if the replica wants another primary

@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * Checks all signatures, digests, certificates and sizes in a message. No check depends on a
- * replica's state, so other threads can do this work, and a correct replica never passes on a message that fails these checks. Thread-safe.
+ * replica's state, so other threads can do this work, and a correct replica never passes on a
+ * message that fails these checks. Thread-safe.
  */
 public final class Verifier {
   /** No view or sequence number gets this high. The limit keeps sums from overflowing. */

@@ -7,7 +7,8 @@ import dev.mesh.protocols.PeerId;
 import java.util.List;
 
 /**
- * A replica's promise to vote in no view before {@code view}, together with what it has prepared in the earlier views.
+ * A replica's promise to vote in no view before {@code view}, together with what it has prepared in
+ * the earlier views.
  *
  * @param prepared its latest prepared certificate for each number above the stable checkpoint, in
  *     rising order

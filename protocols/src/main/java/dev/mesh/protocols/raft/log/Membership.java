@@ -27,7 +27,8 @@ import java.util.TreeSet;
  * @param learners members without a vote; a group has at most {@value #MAX_MEMBERS} voters and
  *     learners
  * @param incarnations the incarnation of each voter's replica, if it is not {@link
- *     #FIRST_INCARNATION}. {@link #withLearner}, {@link #withVoter} and {@link #without} drop the incarnations, because the leader adds them to each change
+ *     #FIRST_INCARNATION}. {@link #withLearner}, {@link #withVoter} and {@link #without} drop the
+ *     incarnations, because the leader adds them to each change
  */
 public record Membership(
     List<PeerId> voters, List<PeerId> learners, SortedMap<PeerId, Long> incarnations) {
@@ -42,7 +43,10 @@ public record Membership(
    */
   public static final Membership NONE = new Membership(List.of(), List.of());
 
-  /** A buffer size that is enough for a typical membership, or for a {@link SnapshotMark} that contains it. */
+  /**
+   * A buffer size that is enough for a typical membership, or for a {@link SnapshotMark} that
+   * contains it.
+   */
   static final int EXPECTED_BYTES = 256;
 
   private static final int FORMAT = 1;
@@ -129,8 +133,8 @@ public record Membership(
    * good.
    *
    * <p>If the remaining voters are a majority, the membership stays: they can remove the lost peers
-   * by an ordinary change. Otherwise the lost peers are dropped from the membership at once. If no voter remains, the
-   * result is {@link #NONE}, because a learner may lack committed entries.
+   * by an ordinary change. Otherwise the lost peers are dropped from the membership at once. If no
+   * voter remains, the result is {@link #NONE}, because a learner may lack committed entries.
    */
   public Membership afterLossOf(Collection<PeerId> lost) {
     List<PeerId> left = voters.stream().filter(voter -> !lost.contains(voter)).toList();

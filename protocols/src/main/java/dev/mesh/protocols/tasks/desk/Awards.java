@@ -18,9 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Watches the tasks that workers hold. A worker reports each task that it has held for a while. If a worker does not report a task, the award (the assignment of the task to the worker) is sent again a few times. Then the task goes to another worker.
- * The tasks of a lost or stopped worker are awarded to others at once. A program outside the mesh
- * loses its tasks when its session has ended.
+ * Watches the tasks that workers hold. A worker reports each task that it has held for a while. If
+ * a worker does not report a task, the award (the assignment of the task to the worker) is sent
+ * again a few times. Then the task goes to another worker. The tasks of a lost or stopped worker
+ * are awarded to others at once. A program outside the mesh loses its tasks when its session has
+ * ended.
  */
 final class Awards {
   /** Time after which an award is sent again if its worker has never reported the task. */
@@ -33,7 +35,9 @@ final class Awards {
   private static final int MAX_SENT = 5;
 
   /**
-   * A stopped peer gives its tasks back and sends its last results. That message may have reached only the previous leader. So after this time, any tasks that the peer still holds go to other workers.
+   * A stopped peer gives its tasks back and sends its last results. That message may have reached
+   * only the previous leader. So after this time, any tasks that the peer still holds go to other
+   * workers.
    */
   static final long STOPPED_AFTER_MILLIS = 200;
 

@@ -52,7 +52,10 @@ final class CallHandler {
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
   }
 
-  /** Awards waiting tasks to programs outside the mesh that have asked for tasks; see {@link Claims}. */
+  /**
+   * Awards waiting tasks to programs outside the mesh that have asked for tasks; see {@link
+   * Claims}.
+   */
   void assignClaimed() {
     claims.assign();
   }
@@ -224,7 +227,10 @@ final class CallHandler {
         });
   }
 
-  /** Assigns a task to a specific peer. The award in the answer shows whether that peer received the task. */
+  /**
+   * Assigns a task to a specific peer. The award in the answer shows whether that peer received the
+   * task.
+   */
   private void assign(PeerId caller, Call.Assign call) {
     queue
         .assignTo(call.id(), call.peer(), () -> replies.find(caller, call, call.id()))
@@ -237,7 +243,10 @@ final class CallHandler {
                     "task '%s' cannot go to peer %s: %s".formatted(call.id(), call.peer(), why)));
   }
 
-  /** Handles a progress report from a program outside the mesh. The fencing token in the answer shows whether the program still holds the task. */
+  /**
+   * Handles a progress report from a program outside the mesh. The fencing token in the answer
+   * shows whether the program still holds the task.
+   */
   private void progress(PeerId caller, Call.Progress call) {
     Optional<TaskRecord> task = state.openTask(call.id());
     task.filter(it -> it.isHeld() && it.accepts(call.token()))
@@ -245,7 +254,10 @@ final class CallHandler {
     replies.find(caller, call, call.id());
   }
 
-  /** Handles a result from a program outside the mesh. The fencing token in the answer shows whether the result counts. */
+  /**
+   * Handles a result from a program outside the mesh. The fencing token in the answer shows whether
+   * the result counts.
+   */
   private void finish(PeerId caller, Call.Finish call) {
     Result result = call.result();
     Optional<TaskRecord> task =

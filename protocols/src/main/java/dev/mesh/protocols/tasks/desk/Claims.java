@@ -22,8 +22,9 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * Handles claims: requests for tasks from programs outside the mesh. These programs run tasks that no peer has taken. A claimed task
- * is awarded like any other. {@link Awards} takes the task back when the program's session has ended.
+ * Handles claims: requests for tasks from programs outside the mesh. These programs run tasks that
+ * no peer has taken. A claimed task is awarded like any other. {@link Awards} takes the task back
+ * when the program's session has ended.
  */
 final class Claims {
   /** Tasks are added to an answer while it is smaller than this. */

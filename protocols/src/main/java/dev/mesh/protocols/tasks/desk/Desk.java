@@ -29,8 +29,8 @@ import java.util.function.Predicate;
 /**
  * Schedules the tasks of the mesh at the peer that leads the ledger: accepts calls, awards tasks to
  * workers, and decides what goes into the ledger's log. A desk exists only in memory; the next
- * leader creates a new desk from the {@link LedgerState}. A pure state machine, not thread-safe. Times
- * are wall clock milliseconds.
+ * leader creates a new desk from the {@link LedgerState}. A pure state machine, not thread-safe.
+ * Times are wall clock milliseconds.
  *
  * <p>Every change takes the same path. It joins the current draft of a log entry. {@link
  * #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed} runs the
@@ -57,8 +57,9 @@ public final class Desk {
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
   /**
-   * Ended tasks are stored in pages, and the tasks of one retention period are spread over at least this many pages. A page is dropped as a
-   * whole, so a task may be kept a tenth longer than the retention.
+   * Ended tasks are stored in pages, and the tasks of one retention period are spread over at least
+   * this many pages. A page is dropped as a whole, so a task may be kept a tenth longer than the
+   * retention.
    */
   private static final int PAGES_PER_RETENTION = 10;
 
@@ -179,7 +180,7 @@ public final class Desk {
     advanceTime(time);
     queue.tick(now);
     deadlines.fire(now, id -> state.openTask(id).filter(this::isExpired).ifPresent(this::expire));
-    deadlines.dropClosed(state);
+    deadlines.dropEnded(state);
     calls.tick(now);
     boolean changed = !present.equals(latestPresent);
     if (changed || now >= checkAt) {
@@ -204,7 +205,10 @@ public final class Desk {
     now = Math.max(now, time);
   }
 
-  /** Returns whether a task has expired. The check is needed because the timer that fired may belong to an earlier task with the same id. */
+  /**
+   * Returns whether a task has expired. The check is needed because the timer that fired may belong
+   * to an earlier task with the same id.
+   */
   private boolean isExpired(TaskRecord task) {
     return task.content().readSpec().deadline() <= now;
   }

@@ -3,7 +3,8 @@ package dev.mesh.protocols.tasks.desk;
 /**
  * The limits and time-outs of the ledger.
  *
- * @param maxOpenBytes the approximate heap limit for open tasks; beyond this limit, the ledger refuses new tasks
+ * @param maxOpenBytes the approximate heap limit for open tasks; beyond this limit, the ledger
+ *     refuses new tasks
  * @param retentionMillis how long an ended task can be read
  * @param maxEndedBytes disk space for ended tasks; beyond it the oldest are dropped early
  * @param minBackoffMillis the pause before the first retry; each failure doubles it

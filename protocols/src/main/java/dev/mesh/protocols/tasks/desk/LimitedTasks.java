@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The tasks that share a {@link Limit}. Such a task needs a permit for the limit's key when it goes to a
- * worker. It returns the permit when it has ended, when its handler waits, or when a retry is
+ * The tasks that share a {@link Limit}. Such a task needs a permit for the limit's key when it goes
+ * to a worker. It returns the permit when it has ended, when its handler waits, or when a retry is
  * delayed. For a rate limit, a permit becomes free {@link Limit#perMillis} after it was taken.
  *
  * <p>Permits are not in the log. A new leader counts the tasks that workers hold. It does not know
@@ -112,7 +112,9 @@ final class LimitedTasks {
   }
 
   /**
-   * Frees the expired permits of rate limits, and queues tasks for the free permits. A task takes its permit only when it gets a worker. So if a task that was queued earlier has found no worker, further tasks are queued for the same permit.
+   * Frees the expired permits of rate limits, and queues tasks for the free permits. A task takes
+   * its permit only when it gets a worker. So if a task that was queued earlier has found no
+   * worker, further tasks are queued for the same permit.
    */
   void tick(long now) {
     returns.fire(now, this::returnPermit);

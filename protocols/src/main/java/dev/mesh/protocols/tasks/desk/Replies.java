@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Collects the answers to calls until the host takes them. Ended tasks are on disk, so a call about an ended task becomes a {@link Lookup} for the host.
+ * Collects the answers to calls until the host takes them. Ended tasks are on disk, so a call about
+ * an ended task becomes a {@link Lookup} for the host.
  */
 final class Replies {
   private final LedgerState state;

@@ -115,7 +115,10 @@ final class Results {
         });
   }
 
-  /** Returns the pause before the next retry: exponential backoff, shortened at random by up to half. */
+  /**
+   * Returns the pause before the next retry: exponential backoff, shortened at random by up to
+   * half.
+   */
   private long backoff(int failures) {
     long doubled = settings.minBackoffMillis() << Math.min(failures - 1, 20);
     long pause = Math.min(doubled, settings.maxBackoffMillis());

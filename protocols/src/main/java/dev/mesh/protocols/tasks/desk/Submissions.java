@@ -64,7 +64,9 @@ final class Submissions {
   }
 
   /**
-   * Returns whether the ledger has room for {@code bytes} more. An open task may be unable to end until the new data, such as a child task, is stored. The limit grows by {@code maxOpenBytes} for each such open task; otherwise, a full ledger could deadlock.
+   * Returns whether the ledger has room for {@code bytes} more. An open task may be unable to end
+   * until the new data, such as a child task, is stored. The limit grows by {@code maxOpenBytes}
+   * for each such open task; otherwise, a full ledger could deadlock.
    *
    * @param depth the number of open tasks that need these bytes, directly or through others
    */
@@ -73,7 +75,8 @@ final class Submissions {
   }
 
   /**
-   * Counts the open ancestors of task {@code id}: the task whose handler started it, that task's parent, and so on. The id of a task begins with the ids of these ancestors.
+   * Counts the open ancestors of task {@code id}: the task whose handler started it, that task's
+   * parent, and so on. The id of a task begins with the ids of these ancestors.
    */
   private int openAncestors(String id) {
     int count = 0;

@@ -20,8 +20,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The tasks that no worker holds. A task first waits for any event that its handler needs, and for other tasks ({@link BlockedTasks}). Then it waits for its start time. Finally it waits for a worker ({@link
- * WaitingTasks}) and a permit of its limit ({@link LimitedTasks}).
+ * The tasks that no worker holds. A task first waits for any event that its handler needs, and for
+ * other tasks ({@link BlockedTasks}). Then it waits for its start time. Finally it waits for a
+ * worker ({@link WaitingTasks}) and a permit of its limit ({@link LimitedTasks}).
  */
 final class TaskQueue {
   /** The pause before a returned task is awarded again, in ms. */
@@ -40,7 +41,10 @@ final class TaskQueue {
   /** The tasks that {@link #assignTo} has placed. Idle peers must not take them over. */
   private final Set<String> pinned = new HashSet<>();
 
-  /** The tasks that were removed from their lines (the queues in {@link WaitingTasks}) since the last {@link #addRemoved}. */
+  /**
+   * The tasks that were removed from their lines (the queues in {@link WaitingTasks}) since the
+   * last {@link #addRemoved}.
+   */
   private final List<String> removed = new ArrayList<>();
 
   /**
@@ -54,8 +58,8 @@ final class TaskQueue {
   }
 
   /**
-   * Counts a task towards its limit if the task was awarded by an earlier leader. Call this for all such
-   * tasks before the first {@link #add}.
+   * Counts a task towards its limit if the task was awarded by an earlier leader. Call this for all
+   * such tasks before the first {@link #add}.
    */
   void restoreHeld(TaskRecord task, TaskSpec spec) {
     limited.restore(task, spec);
@@ -81,7 +85,10 @@ final class TaskQueue {
     }
   }
 
-  /** Returns what the handler of a task waits for; empty if the handler does not wait, or if the event has happened. */
+  /**
+   * Returns what the handler of a task waits for; empty if the handler does not wait, or if the
+   * event has happened.
+   */
   private Optional<Wait> openWait(TaskRecord task) {
     return task.steps()
         .awaits()
@@ -120,7 +127,7 @@ final class TaskQueue {
 
   void tick(long now) {
     delayed.fire(now, this::addIfWaiting);
-    delayed.dropClosed(state);
+    delayed.dropEnded(state);
     limited.tick(now);
   }
 
@@ -193,7 +200,9 @@ final class TaskQueue {
   }
 
   /**
-   * Returns whether a task stays in its line in {@link WaitingTasks}. The task leaves the line if it may no longer start. This happens when a failure of an earlier run is reported late, or when its handler waits for another task that was reopened.
+   * Returns whether a task stays in its line in {@link WaitingTasks}. The task leaves the line if
+   * it may no longer start. This happens when a failure of an earlier run is reported late, or when
+   * its handler waits for another task that was reopened.
    */
   private boolean staysInLine(String id) {
     boolean stays = mayStart(id);
@@ -283,7 +292,9 @@ final class TaskQueue {
     return obstacle(task, spec).orElseGet(() -> waiting.why(task.id(), spec.requirement()));
   }
 
-  /** Returns what a task waits for, other than a free worker or the resumption of its paused kind. */
+  /**
+   * Returns what a task waits for, other than a free worker or the resumption of its paused kind.
+   */
   private Optional<String> obstacle(TaskRecord task, TaskSpec spec) {
     long earliest = Math.max(task.tries().notBefore(), spec.notBefore());
     return openWait(task)

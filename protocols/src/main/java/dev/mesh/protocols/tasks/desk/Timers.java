@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * still in the expected state.
  */
 final class Timers {
-  /** The number of timers up to which {@link #dropClosed} does nothing. */
+  /** The number of timers up to which {@link #dropEnded} does nothing. */
   private static final int MIN_SIZE = 10_000;
 
   private record Timer(long at, String task) {}
@@ -26,7 +26,7 @@ final class Timers {
   }
 
   /** Drops the timers of tasks that are not open, once they could outnumber the others. */
-  void dropClosed(LedgerState state) {
+  void dropEnded(LedgerState state) {
     if (timers.size() > MIN_SIZE + 2 * state.openTasks().size()) {
       timers.removeIf(timer -> state.openTask(timer.task()).isEmpty());
     }

@@ -24,7 +24,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * The queue of tasks that wait for a worker, and the choice of that worker. There is a separate queue, called a line, for each {@link Requirement}, so a task that no worker can run does not block others.
+ * The queue of tasks that wait for a worker, and the choice of that worker. There is a separate
+ * queue, called a line, for each {@link Requirement}, so a task that no worker can run does not
+ * block others.
  *
  * <p>A line is ordered by the time of submission, minus {@value #MILLIS_PER_PRIORITY} ms for each
  * level of priority. Higher priorities therefore go first, and tasks with a low priority do not
@@ -202,7 +204,10 @@ final class WaitingTasks {
         new LineKey(requirement, owner), any -> new Line(rule(requirement.way()), candidates));
   }
 
-  /** Reads a requirement. The cache key is a copy of the bytes, because the original slice would keep a whole message in memory. */
+  /**
+   * Reads a requirement. The cache key is a copy of the bytes, because the original slice would
+   * keep a whole message in memory.
+   */
   private Requirement requirement(Bytes bytes) {
     Requirement known = requirements.get(bytes);
     if (known == null) {

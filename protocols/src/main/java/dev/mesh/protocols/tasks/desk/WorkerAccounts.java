@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The workers that have reported to this leader. Only workers that are {@link #present} get tasks. */
+/**
+ * The workers that have reported to this leader. Only workers that are {@link #present} get tasks.
+ */
 final class WorkerAccounts {
   private final Map<PeerId, WorkerAccount> accounts = new TreeMap<>();
 

@@ -3,8 +3,9 @@ package dev.mesh.protocols.tasks.ledger;
 import java.util.Arrays;
 
 /**
- * An index from the id of an ended task to its page in {@link EndedTasks}. It is a hash table with open addressing, and
- * stores a 128-bit hash in place of the id: about 40 bytes for each task. Not thread-safe.
+ * An index from the id of an ended task to its page in {@link EndedTasks}. It is a hash table with
+ * open addressing, and stores a 128-bit hash in place of the id: about 40 bytes for each task. Not
+ * thread-safe.
  */
 public final class EndedIndex {
   /** The page of an id that is not in the index. */

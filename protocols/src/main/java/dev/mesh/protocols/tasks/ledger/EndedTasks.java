@@ -17,9 +17,11 @@ import java.util.TreeMap;
 
 /**
  * The ended tasks of the ledger. Their records are appended to pages, which the next checkpoint
- * writes to disk. A page is closed when it reaches a certain size or when a log entry says so, but never by a checkpoint. All replicas must have the same pages, because the log names the first page to keep.
- * An index in memory maps the id of a task to its page. Old pages are dropped as a whole, but the ids of their tasks stay known for a while, so that a late caller gets "no longer kept" and not "unknown". Not
- * thread-safe.
+ * writes to disk. A page is closed when it reaches a certain size or when a log entry says so, but
+ * never by a checkpoint. All replicas must have the same pages, because the log names the first
+ * page to keep. An index in memory maps the id of a task to its page. Old pages are dropped as a
+ * whole, but the ids of their tasks stay known for a while, so that a late caller gets "no longer
+ * kept" and not "unknown". Not thread-safe.
  */
 public final class EndedTasks {
   private static final int PAGE_BYTES = 64 * 1024;
@@ -49,8 +51,8 @@ public final class EndedTasks {
   }
 
   /**
-   * Distinguishes the latest record of a task from earlier ones, which exist if the task has failed and was
-   * retried. Immutable.
+   * Distinguishes the latest record of a task from earlier ones, which exist if the task has failed
+   * and was retried. Immutable.
    */
   public static final class LatestRecords {
     private final Map<Hash, Place> retried;

@@ -12,10 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One entry of the ledger's log: a batch of changes from the leader's scheduler ({@code Desk}), in order. This class
- * writes the changes, and applies them to a {@link Changes}. Not thread-safe.
+ * One entry of the ledger's log: a batch of changes from the leader's scheduler ({@code Desk}), in
+ * order. This class writes the changes, and applies them to a {@link Changes}. Not thread-safe.
  *
- * <p>Binary form: the time (8 bytes), then each change as a code and its fields. A worker's id is written once, before the first change that uses it; changes refer to the worker by number.
+ * <p>Binary form: the time (8 bytes), then each change as a code and its fields. A worker's id is
+ * written once, before the first change that uses it; changes refer to the worker by number.
  */
 public final class LedgerEntry {
   private static final int WORKER = 0;

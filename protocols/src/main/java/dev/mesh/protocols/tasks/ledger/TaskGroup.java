@@ -8,7 +8,8 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
  * The number of tasks in a group, by their state. The submitter of a task chooses the name of its
  * group.
  *
- * @param lastPage the page of {@link EndedTasks} with the group's most recently ended task; 0 if no task has ended
+ * @param lastPage the page of {@link EndedTasks} with the group's most recently ended task; 0 if no
+ *     task has ended
  */
 public record TaskGroup(
     int open, int completed, int failed, int cancelled, int expired, int lastPage) {

@@ -44,7 +44,10 @@ final class TaskGroups {
             });
   }
 
-  /** Drops the groups whose tasks have all ended and are stored on pages before {@code page} (see {@link EndedTasks}). */
+  /**
+   * Drops the groups whose tasks have all ended and are stored on pages before {@code page} (see
+   * {@link EndedTasks}).
+   */
   void forgetBefore(int page) {
     Set<String> old = new HashSet<>();
     groups.forEach(

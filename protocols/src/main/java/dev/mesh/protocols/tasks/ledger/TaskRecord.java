@@ -159,7 +159,10 @@ public record TaskRecord(
     return with(Optional.of(next), tries, steps);
   }
 
-  /** Returns the record after its award has ended in {@code state}; the task waits for the next award. */
+  /**
+   * Returns the record after its award has ended in {@code state}; the task waits for the next
+   * award.
+   */
   TaskRecord waiting(Award.State state, Tries next) {
     return with(award.map(last -> last.with(state)), next, steps);
   }

@@ -37,7 +37,8 @@ public record TaskSpec(
   private static final int TRACE = 8;
 
   /**
-   * Returns the binary form. The task's trace is appended to the spec and marked in the spec's flags, so a task without a trace needs no extra byte.
+   * Returns the binary form. The task's trace is appended to the spec and marked in the spec's
+   * flags, so a task without a trace needs no extra byte.
    */
   Bytes toBytes(Optional<Trace> trace) {
     BinaryWriter out = new BinaryWriter(FIXED_BYTES + requirement.length());

@@ -32,7 +32,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A {@link Desk} with a log that commits at once. In one "turn", the fixture commits the desk's entries and collects the desk's output. The test plays the workers and moves the clock. */
+/**
+ * A {@link Desk} with a log that commits at once. In one "turn", the fixture commits the desk's
+ * entries and collects the desk's output. The test plays the workers and moves the clock.
+ */
 final class DeskFixture {
   static final PeerId CALLER = new PeerId("caller");
   static final WorkerId A = new WorkerId(new PeerId("a"), 1);

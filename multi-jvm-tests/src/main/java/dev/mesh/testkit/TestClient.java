@@ -22,7 +22,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** An HTTP client for one peer. It uses the public interface, like a user's script. Thread-safe. */
-public final class MeshClient {
+public final class TestClient {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
@@ -38,7 +38,7 @@ public final class MeshClient {
 
   private final PeerAddress peer;
 
-  MeshClient(PeerAddress peer) {
+  TestClient(PeerAddress peer) {
     this.peer = peer;
   }
 
@@ -163,7 +163,7 @@ public final class MeshClient {
             peer.request("/v1/tasks")
                 .header("Content-Type", "application/x-ndjson")
                 .POST(HttpRequest.BodyPublishers.ofString(lines + "\n")));
-    return response.body().lines().map(MeshClient::read).toList();
+    return response.body().lines().map(TestClient::read).toList();
   }
 
   /** Submits one task. */

@@ -8,8 +8,8 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** Copies and deletes the folders of stopped peers. */
-public final class Folders {
-  private Folders() {}
+public final class TestFolders {
+  private TestFolders() {}
 
   /** Copies a folder with its content. {@code to} must not exist. */
   public static void copy(Path from, Path to) {

@@ -1,0 +1,80 @@
+package dev.mesh.task;
+
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * How a task relates to other tasks, and the URL to call after its end.
+ *
+ * @param after the ids of the tasks that must end first; at most {@value Task#MAX_AFTER}
+ * @param anyEnd whether those tasks may end in any way; otherwise they must complete
+ * @param limit the limit that the task shares with others; empty if there is none
+ * @param group the name of the task's group; empty if it has none
+ * @param notifyUrl the URL that the mesh calls when the task has ended; empty if there is none
+ * @param traceparent the submitter's span, see {@link Task#traceparent}
+ */
+public record Relations(
+    List<String> after,
+    boolean anyEnd,
+    Optional<Task.Limit> limit,
+    Optional<String> group,
+    Optional<URI> notifyUrl,
+    Optional<String> traceparent) {
+  static final Relations NONE =
+      new Relations(
+          List.of(), false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+  /**
+   * Checks every part.
+   *
+   * @throws InvalidTaskException if a name or the URL is wrong, or if there are too many tasks in
+   *     {@code after}
+   */
+  public Relations {
+    after = List.copyOf(after);
+    after.forEach(Task::checkId);
+    if (after.size() > Task.MAX_AFTER) {
+      throw new InvalidTaskException(
+          "a task cannot wait for %d others, only for up to %d; put a task in between"
+              .formatted(after.size(), Task.MAX_AFTER));
+    }
+    group.ifPresent(Task::checkGroup);
+    notifyUrl.ifPresent(Relations::checkUrl);
+    if (traceparent.isPresent() && !Task.isTraceparent(traceparent.get())) {
+      throw new InvalidTaskException(
+          "the traceparent '%s' is not in the form of W3C Trace Context; write 00-TRACE-SPAN-FLAGS with 32, 16 and 2 hexadecimal digits"
+              .formatted(Task.brief(traceparent.get())));
+    }
+  }
+
+  private static void checkUrl(URI url) {
+    if (!url.isAbsolute()
+        || !List.of("http", "https").contains(url.getScheme())
+        || url.getHost() == null) {
+      throw new InvalidTaskException(
+          "'%s' is no URL to call; write it like https://example.org/ended"
+              .formatted(Task.brief(url.toString())));
+    }
+  }
+
+  Relations withAfter(List<String> ids, boolean isAnyEnd) {
+    return new Relations(ids, isAnyEnd, limit, group, notifyUrl, traceparent);
+  }
+
+  Relations withLimit(Task.Limit value) {
+    return new Relations(after, anyEnd, Optional.of(value), group, notifyUrl, traceparent);
+  }
+
+  Relations withGroup(String value) {
+    return new Relations(after, anyEnd, limit, Optional.of(value), notifyUrl, traceparent);
+  }
+
+  Relations withNotifyUrl(URI value) {
+    return new Relations(after, anyEnd, limit, group, Optional.of(value), traceparent);
+  }
+
+  Relations withTraceparent(String value) {
+    return new Relations(after, anyEnd, limit, group, notifyUrl, Optional.of(value));
+  }
+}
