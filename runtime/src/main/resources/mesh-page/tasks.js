@@ -95,7 +95,10 @@ export function task({ id: encoded, live }) {
       el('h2', 'Timeline'),
       timeline(it),
     ]),
-    live(`${taskPath(id)}/stack`, ({ frames }) => block('Stack of the running handler', frames.join('\n')), () => ''),
+    live(`${taskPath(id)}/handler`, ({ output, stack }) => [
+      block('Output so far', output),
+      block('Stack of the running handler', stack.join('\n')),
+    ], () => ''),
   ];
 }
 

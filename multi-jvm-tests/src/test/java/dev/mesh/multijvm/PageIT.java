@@ -102,6 +102,7 @@ class PageIT {
         "step charge at " + worker.self(),
         "paid 42",
         "the warehouse is closed",
+        "packed 3 boxes",
         "PageIT.chargeAndHang");
     browser.press("Cancel");
     browser.confirm();
@@ -112,6 +113,7 @@ class PageIT {
     task.step("charge", String.class, () -> "paid 42");
     if (task.attempt() > 1) {
       task.progress("waiting for the lorry");
+      task.print("packed 3 boxes\n");
       new CountDownLatch(1).await();
     }
     throw new IOException("the warehouse is closed");

@@ -77,11 +77,15 @@ final class ConsensusCommand implements Runnable {
       description = "List the peers that were caught lying. --json includes the proofs.")
   void evidence(@Mixin ClientOptions mesh) {
     JsonNode all = mesh.client().get("/v1/consensus/evidence");
+    if (mesh.json()) {
+      all.forEach(mesh.console()::print);
+      return;
+    }
     String[] columns = {"time", "accused", "kind", "reporter", "verified", "detail"};
     Table table = new Table(columns);
     all.forEach(it -> table.row(Stream.of(columns).map(name -> it.path(name).asText()).toArray()));
-    mesh.print(
-        all, all.isEmpty() ? "no evidence against any peer" : String.join("\n", table.lines()));
+    mesh.console()
+        .print(all.isEmpty() ? "no evidence against any peer" : String.join("\n", table.lines()));
   }
 
   private static int change(

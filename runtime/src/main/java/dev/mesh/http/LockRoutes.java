@@ -110,19 +110,19 @@ final class LockRoutes extends AllDirectives {
   private static Permits permits(JsonNode json) {
     Optional<Integer> permits = JsonFields.integer(json, "permits");
     String mode = JsonFields.text(json, "mode").orElse("exclusive");
-    if (permits.isPresent()) {
-      try {
-        return Permits.oneOf(permits.get());
-      } catch (IllegalArgumentException e) {
-        throw Problem.invalid("'permits' is " + e.getMessage());
-      }
+    Permits ofMode =
+        switch (mode) {
+          case "exclusive" -> Permits.EXCLUSIVE;
+          case "shared" -> Permits.ONE_READER;
+          default ->
+              throw Problem.invalid(
+                  "'mode' must be exclusive or shared, not \"%s\"".formatted(mode));
+        };
+    try {
+      return permits.map(Permits::oneOf).orElse(ofMode);
+    } catch (IllegalArgumentException e) {
+      throw Problem.invalid("'permits' is " + e.getMessage());
     }
-    return switch (mode) {
-      case "exclusive" -> Permits.EXCLUSIVE;
-      case "shared" -> Permits.ONE_READER;
-      default ->
-          throw Problem.invalid("'mode' must be exclusive or shared, not \"%s\"".formatted(mode));
-    };
   }
 
   private Route release(String name, Map<String, String> query) {

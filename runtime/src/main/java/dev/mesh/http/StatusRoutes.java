@@ -6,6 +6,8 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.DiagnosisJson;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RetryAfter;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -31,9 +33,9 @@ final class StatusRoutes extends AllDirectives {
     return get(
         () -> {
           boolean isReady = mesh.health().mode() == PeerMode.NORMAL && mesh.tasks().isPresent();
-          return complete(
-              JsonResponses.json(
-                  isReady ? 200 : 503, JsonResponses.object().put("ready", isReady)));
+          HttpResponse response =
+              JsonResponses.json(isReady ? 200 : 503, JsonResponses.object().put("ready", isReady));
+          return complete(isReady ? response : response.addHeader(RetryAfter.create(1L)));
         });
   }
 

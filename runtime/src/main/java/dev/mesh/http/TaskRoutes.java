@@ -12,6 +12,7 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.persistence.Stages;
+import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
@@ -70,8 +71,8 @@ final class TaskRoutes extends AllDirectives {
                     get(() -> parameterMap(query -> readOne(id, query))),
                     delete(() -> change(id, Tasks::cancel)))),
         path(
-            PathMatchers.segment().slash("stack"),
-            id -> get(() -> answer(() -> stack(Task.checkId(id))))),
+            PathMatchers.segment().slash("handler"),
+            id -> get(() -> answer(() -> handler(Task.checkId(id))))),
         path(PathMatchers.segment().slash("retry"), id -> post(() -> change(id, Tasks::retry))),
         path(
             PathMatchers.segment().slash("signals").slash(PathMatchers.segment()),
@@ -157,19 +158,23 @@ final class TaskRoutes extends AllDirectives {
     return wait.isPresent() ? tasks.await(id, wait.get()) : tasks.get(id);
   }
 
-  private CompletionStage<HttpResponse> stack(String id) {
+  private CompletionStage<HttpResponse> handler(String id) {
     OperationsApi operations = mesh.operations().orElseThrow(() -> Problem.starting(mesh.health()));
     return tasks()
         .get(id)
         .thenCompose(
             task ->
                 task.status() == TaskStatus.RUNNING
-                    ? operations.stackOf(task.peer().orElseThrow(), id)
-                    : CompletableFuture.completedStage(List.of()))
+                    ? operations.handlerOf(task.peer().orElseThrow(), id)
+                    : CompletableFuture.completedStage(RunningHandler.NONE))
         .thenApply(
-            frames ->
+            handler ->
                 JsonResponses.json(
-                    200, JsonResponses.object().put("id", id).putPOJO("frames", frames)));
+                    200,
+                    JsonResponses.object()
+                        .put("id", id)
+                        .put("output", handler.output())
+                        .putPOJO("stack", handler.stack())));
   }
 
   private Route list() {

@@ -5,11 +5,11 @@ import dev.mesh.http.api.OperationsApi;
 import dev.mesh.peer.OperatorServices;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import java.util.List;
+import dev.mesh.task.RunningHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Answers the HTTP server's requests about backups and stack traces. */
+/** Answers the HTTP server's requests about backups and running handlers. */
 record NodeOperations(OperatorServices services) implements OperationsApi {
   @Override
   public CompletionStage<Manifest> beginBackup() {
@@ -27,8 +27,8 @@ record NodeOperations(OperatorServices services) implements OperationsApi {
   }
 
   @Override
-  public CompletionStage<List<String>> stackOf(PeerId peer, String task) {
-    return services.healthCheck().stackOf(peer, task);
+  public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
+    return services.healthCheck().handlerOf(peer, task);
   }
 
   private static <T> CompletionStage<T> translated(CompletionStage<T> stage) {

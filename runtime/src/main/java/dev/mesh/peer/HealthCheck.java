@@ -12,8 +12,8 @@ import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.GroupCheck;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.task.RunningHandler;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -74,20 +74,17 @@ public final class HealthCheck {
                 Diagnosis.of(now, answers, overviews.stream().map(HealthCheck::check).toList()));
   }
 
-  /**
-   * Returns the stack of a task's handler at a peer; empty if the handler does not run there, or
-   * the peer is silent.
-   */
-  public CompletionStage<List<String>> stackOf(PeerId peer, String task) {
+  /** Asks a peer for the state of a task's handler. The stage does not fail. */
+  public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
     return refs.<InspectionActor.Command>at(peer, PeerActor.INSPECTION)
         .map(
             there ->
                 calls
-                    .<InspectionActor.Command, InspectionActor.HandlerStack>ask(
-                        there, replyTo -> new InspectionActor.GetStack(task, replyTo), timeout)
-                    .thenApply(InspectionActor.HandlerStack::frames)
-                    .exceptionally(silence -> List.of()))
-        .orElse(CompletableFuture.completedStage(List.of()));
+                    .<InspectionActor.Command, InspectionActor.HandlerState>ask(
+                        there, replyTo -> new InspectionActor.GetHandler(task, replyTo), timeout)
+                    .thenApply(InspectionActor.HandlerState::handler)
+                    .exceptionally(silence -> RunningHandler.NONE))
+        .orElse(CompletableFuture.completedStage(RunningHandler.NONE));
   }
 
   private CompletableFuture<Optional<PeerCheck>> ask(PeerId peer) {

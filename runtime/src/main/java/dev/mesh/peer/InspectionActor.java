@@ -2,7 +2,7 @@ package dev.mesh.peer;
 
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.persistence.serialization.WireMessage;
-import java.util.List;
+import dev.mesh.task.RunningHandler;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -26,11 +26,12 @@ public final class InspectionActor {
   public record Probed(String meshName, int expect, boolean isFounded, long nowMillis)
       implements WireMessage.ToAnyMesh {}
 
-  record GetStack(String task, ActorRef<HandlerStack> replyTo) implements Command, WireMessage {}
+  record GetHandler(String task, ActorRef<HandlerState> replyTo) implements Command, WireMessage {}
 
-  record HandlerStack(List<String> frames) implements WireMessage {}
+  record HandlerState(RunningHandler handler) implements WireMessage {}
 
-  static Behavior<Command> create(PeerContext peer, Function<String, List<String>> stackOfTask) {
+  static Behavior<Command> create(
+      PeerContext peer, Function<String, RunningHandler> handlerOfTask) {
     return Behaviors.receiveMessage(
         command -> {
           if (command instanceof Probe it) {
@@ -42,8 +43,8 @@ public final class InspectionActor {
                         own.expect(),
                         peer.state().directory().isFounded(),
                         System.currentTimeMillis()));
-          } else if (command instanceof GetStack it) {
-            it.replyTo().tell(new HandlerStack(stackOfTask.apply(it.task())));
+          } else if (command instanceof GetHandler it) {
+            it.replyTo().tell(new HandlerState(handlerOfTask.apply(it.task())));
           }
           return Behaviors.same();
         });

@@ -19,6 +19,7 @@ import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -155,7 +156,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     protocols.startHealth(
         environment.store(), (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
     protocols.startOperations(
-        environment.store(), id -> tasks.map(it -> it.stackOf(id)).orElse(List.of()));
+        environment.store(), id -> tasks.map(it -> it.handlerOf(id)).orElse(RunningHandler.NONE));
     // The serializer must know this mesh before the first message arrives.
     metadata.mesh().ifPresent(known -> MeshIdentity.get(context.getSystem()).set(known.id()));
     cluster

@@ -17,6 +17,7 @@ import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationRecorder;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.task.RunningHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -75,9 +76,9 @@ final class ProtocolActors {
   }
 
   /** Starts the actors that serve operators. */
-  void startOperations(Store store, Function<String, List<String>> stackOfTask) {
+  void startOperations(Store store, Function<String, RunningHandler> handlerOfTask) {
     guardian.spawn(
-        restarting(InspectionActor.create(peer, stackOfTask)), PeerActor.INSPECTION.path());
+        restarting(InspectionActor.create(peer, handlerOfTask)), PeerActor.INSPECTION.path());
     guardian.spawn(
         restarting(CheckpointActor.create(peer.state(), store)),
         PeerActor.CHECKPOINTS.path(),

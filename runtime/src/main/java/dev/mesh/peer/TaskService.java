@@ -25,6 +25,7 @@ import dev.mesh.protocols.tasks.Worker;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
@@ -189,7 +190,7 @@ final class TaskService {
 
   private void update() {
     updateOffer();
-    node.forgetOldTasks();
+    node.forgetOld();
   }
 
   /**
@@ -215,8 +216,8 @@ final class TaskService {
     return peer.settings().zone().equals(Directory.WITNESS_ZONE);
   }
 
-  List<String> stackOf(String task) {
-    return executions.stackOf(task);
+  RunningHandler handlerOf(String task) {
+    return executions.handlerOf(task);
   }
 
   /** Gives open tasks back to the ledger, and refuses new ones. */

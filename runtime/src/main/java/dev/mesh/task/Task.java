@@ -3,6 +3,7 @@ package dev.mesh.task;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
+import dev.mesh.protocols.placement.WantedCapability;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,8 +71,9 @@ public record Task(
   /**
    * Which peer may run a task.
    *
-   * @param capabilities the capabilities that the task needs, at most {@value #MAX_CAPABILITIES}; a
-   *     peer can run the task if it offers at least 70 % of them
+   * @param capabilities at most {@value #MAX_CAPABILITIES}. A peer can run the task if it offers at
+   *     least 70 % of them. {@code gpu:3} counts three times, {@code gpu:required} must be offered,
+   *     and {@code gpu:preferred} only raises a peer's score
    * @param placement how the mesh chooses that peer
    * @param avoided the ids of peers that must not run the task, at most {@value #MAX_AVOIDED}
    * @param agreement present if several peers must agree on the result
@@ -96,7 +98,7 @@ public record Task(
             "%d capabilities are too many; a task may ask for up to %d"
                 .formatted(capabilities.size(), MAX_CAPABILITIES));
       }
-      capabilities.forEach(name -> checkName("capability", name));
+      capabilities.forEach(Task::checkCapability);
       avoided = List.copyOf(avoided);
       checkRange("the number of avoided peers", avoided.size(), 0, MAX_AVOIDED);
       avoided.forEach(id -> checkName("peer", id));
@@ -386,6 +388,14 @@ public record Task(
    */
   static String checkWorker(String name) {
     return checkName("worker", name);
+  }
+
+  private static void checkCapability(String text) {
+    if (WantedCapability.parse(text).isEmpty()) {
+      throw new InvalidTaskException(
+          "capability '%s' is not NAME[:required|:preferred][:WEIGHT]; use 1 to 100 letters, digits, '.', '_' or '-' for the name, and 1 to 100 for the weight"
+              .formatted(brief(text)));
+    }
   }
 
   private static String checkName(String what, String name) {

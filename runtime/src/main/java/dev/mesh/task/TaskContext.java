@@ -30,6 +30,12 @@ public interface TaskContext extends DurableSteps {
   void progress(String note);
 
   /**
+   * Adds text to the output that operators see while the handler runs. The peer keeps the last
+   * 16,000 characters until the run ends.
+   */
+  void print(String text);
+
+  /**
    * Returns whether the result is no longer wanted, because the task was cancelled, has expired, or
    * went to another peer. The thread that called the handler is also interrupted then.
    */

@@ -21,7 +21,7 @@ public record Hello(
     ClusterReport cluster,
     List<Contact> contacts) {
   /** The version of the protocol that this release speaks. */
-  public static final int PROTOCOL_VERSION = 2;
+  public static final int PROTOCOL_VERSION = 3;
 
   /** The maximum number of contacts in one message. */
   public static final int MAX_CONTACTS = 32;

@@ -26,8 +26,11 @@ public interface Bidder {
   /** Returns the share of its capacity that is free. */
   double freeCapacity();
 
-  /** Returns the peer's reputation for its earlier tasks. */
-  double pastPerformance();
+  /** Returns the peer's reputation, which other peers have observed and gossiped. */
+  double reputation();
+
+  /** Returns how the peer has lately run tasks of a kind, by its own account. */
+  Performance performance(String kind);
 
   /** Returns the free share of processor time or memory, whichever is smaller. */
   double resources();

@@ -5,18 +5,22 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
  * A bidder that can run a task.
  *
- * @param match the share of the required capabilities that it offers, see {@link CapabilityMatch}
+ * @param kind the kind of the task
+ * @param match the {@link CapabilityMatch#score} of the bidder
  */
-public record Candidate<B extends Bidder>(B bidder, double match) {
+public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
   /** The maximum number of kinds that {@link #whyNone} lists. */
   private static final int MAX_NAMED = 20;
+
+  Performance performance() {
+    return bidder.performance(kind);
+  }
 
   /** Returns the bidders that have a handler and enough capabilities, in the order of their ids. */
   public static <B extends Bidder> List<Candidate<B>> among(
@@ -24,7 +28,7 @@ public record Candidate<B extends Bidder>(B bidder, double match) {
     List<Candidate<B>> able = new ArrayList<>();
     for (B bidder : bidders) {
       if (isEligible(bidder, requirement) && !bidder.isDraining()) {
-        able.add(new Candidate<>(bidder, match(bidder, requirement)));
+        able.add(new Candidate<>(bidder, requirement.kind(), match(bidder, requirement).score()));
       }
     }
     able.sort(Comparator.comparing(candidate -> candidate.bidder().peer()));
@@ -33,7 +37,7 @@ public record Candidate<B extends Bidder>(B bidder, double match) {
 
   private static boolean isEligible(Bidder bidder, Requirement requirement) {
     return bidder.kinds().contains(requirement.kind())
-        && match(bidder, requirement) >= CapabilityMatch.ELIGIBLE
+        && match(bidder, requirement).isEligible()
         && !requirement.avoided().contains(bidder.peer().value());
   }
 
@@ -49,28 +53,37 @@ public record Candidate<B extends Bidder>(B bidder, double match) {
       return "every peer that can run it is draining: %s; 'mesh drain PEER --undo' ends that"
           .formatted(String.join(", ", draining));
     }
-    Optional<? extends Bidder> best =
-        bidders.stream()
-            .filter(bidder -> bidder.kinds().contains(requirement.kind()))
-            .max(Comparator.comparingDouble(bidder -> match(bidder, requirement)));
-    if (best.isPresent() && match(best.get(), requirement) >= CapabilityMatch.ELIGIBLE) {
-      return "the task must not run at %s, and no other peer can run it"
-          .formatted(String.join(", ", requirement.avoided()));
-    }
-    return best.isEmpty()
-        ? whyNoKind(bidders, requirement.kind())
-        : String.format(
-            Locale.ROOT,
-            "no peer with a handler offers at least %s of the capabilities %s; the best is %s with"
-                + " %.2f",
-            CapabilityMatch.ELIGIBLE,
-            requirement.capabilities(),
-            best.get().peer(),
-            match(best.get(), requirement));
+    Comparator<CapabilityMatch> byFit =
+        Comparator.<CapabilityMatch>comparingInt(it -> -it.missing().size())
+            .thenComparingDouble(CapabilityMatch::coverage);
+    return bidders.stream()
+        .filter(bidder -> bidder.kinds().contains(requirement.kind()))
+        .max(Comparator.comparing(bidder -> match(bidder, requirement), byFit))
+        .map(best -> whyNot(best, requirement))
+        .orElseGet(() -> whyNoKind(bidders, requirement.kind()));
   }
 
-  private static double match(Bidder bidder, Requirement requirement) {
-    return CapabilityMatch.of(requirement.capabilities(), bidder.capabilities());
+  /** Returns why even the bidder with the best capabilities cannot run a task. */
+  private static String whyNot(Bidder best, Requirement requirement) {
+    CapabilityMatch match = match(best, requirement);
+    if (match.isEligible()) {
+      return "the task must not run at %s, and no other peer can run it"
+          .formatted(String.join(", ", requirement.avoided()));
+    } else if (!match.missing().isEmpty()) {
+      return "no peer with a handler offers all required capabilities; the best is %s, which lacks %s"
+          .formatted(best.peer(), String.join(", ", match.missing()));
+    }
+    return String.format(
+        Locale.ROOT,
+        "no peer with a handler offers at least %s of the capabilities %s; the best is %s with %.2f",
+        CapabilityMatch.MIN_COVERAGE,
+        requirement.capabilities(),
+        best.peer(),
+        match.coverage());
+  }
+
+  private static CapabilityMatch match(Bidder bidder, Requirement requirement) {
+    return CapabilityMatch.of(requirement, bidder.capabilities());
   }
 
   private static String whyNoKind(Collection<? extends Bidder> bidders, String kind) {

@@ -1,49 +1,47 @@
 package dev.mesh.protocols.placement;
 
-import java.util.Map;
+import dev.mesh.protocols.placement.WantedCapability.Level;
+import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 
-/** Compares the capabilities of a peer with those that a task requires. All methods are pure. */
-public final class CapabilityMatch {
-  /** The smallest share of the required capabilities with which a peer may run a task. */
-  public static final double ELIGIBLE = 0.7;
+/**
+ * How well the capabilities of a peer fit a task. Shares are weighted, and are 1 if the task asks
+ * for nothing.
+ *
+ * @param score the share of all the task's capabilities that the peer offers
+ * @param coverage the same share, but without the preferred capabilities
+ * @param missing the required capabilities that the peer lacks
+ */
+public record CapabilityMatch(double score, double coverage, List<String> missing) {
+  /** The smallest coverage with which a peer may run a task. */
+  public static final double MIN_COVERAGE = 0.7;
 
-  private CapabilityMatch() {}
-
-  /**
-   * Returns the share of the required capabilities that are offered, 0 to 1; 1 if none is required.
-   */
-  public static double of(Set<String> required, Set<String> offered) {
-    if (required.isEmpty()) {
-      return 1;
-    }
-    return (double) required.stream().filter(offered::contains).count() / required.size();
+  public static CapabilityMatch of(Requirement requirement, Set<String> offered) {
+    List<WantedCapability> all =
+        requirement.capabilities().stream()
+            .map(text -> WantedCapability.parse(text).orElseThrow())
+            .toList();
+    return new CapabilityMatch(
+        share(all, offered),
+        share(all.stream().filter(it -> it.level() != Level.PREFERRED).toList(), offered),
+        all.stream()
+            .filter(it -> it.level() == Level.REQUIRED && !offered.contains(it.name()))
+            .map(WantedCapability::name)
+            .toList());
   }
 
-  /**
-   * Returns the weighted share of the required capabilities that are offered, 0 to 1; 1 if none is
-   * required.
-   *
-   * @param required the weight of each capability, finite and above 0
-   */
-  public static double of(Map<String, Double> required, Set<String> offered) {
-    double all = 0;
-    double met = 0;
-    // The rounding of a sum depends on its order, and all peers must compute the same value.
-    for (Map.Entry<String, Double> capability : new TreeMap<>(required).entrySet()) {
-      double weight = capability.getValue();
-      if (!(weight > 0 && weight < Double.POSITIVE_INFINITY)) {
-        throw new IllegalArgumentException(
-            "capability '"
-                + capability.getKey()
-                + "' has weight "
-                + weight
-                + ": give a number above 0");
-      }
-      all += weight;
-      met += offered.contains(capability.getKey()) ? weight : 0;
+  private static double share(List<WantedCapability> wanted, Set<String> offered) {
+    int all = 0;
+    int met = 0;
+    for (WantedCapability capability : wanted) {
+      all += capability.weight();
+      met += offered.contains(capability.name()) ? capability.weight() : 0;
     }
-    return required.isEmpty() ? 1 : met / all;
+    return all == 0 ? 1 : (double) met / all;
+  }
+
+  /** Returns whether the peer may run the task. */
+  public boolean isEligible() {
+    return missing.isEmpty() && coverage >= MIN_COVERAGE;
   }
 }

@@ -10,9 +10,9 @@ import java.util.Optional;
 public final class CapabilityPlacement implements PlacementRule {
   /**
    * The weight of free capacity. It is smaller than the difference between any two matches of up to
-   * 20 capabilities.
+   * 20 capabilities with weights up to 100.
    */
-  private static final double CAPACITY_SHARE = 1e-3;
+  private static final double CAPACITY_SHARE = 1e-4;
 
   @Override
   public <B extends Bidder> Optional<B> choose(String taskId, List<Candidate<B>> candidates) {

@@ -14,8 +14,8 @@ import java.util.TreeSet;
  * The requirements that a peer must meet to run a task.
  *
  * @param kind the kind of the task, for which the peer must have a handler
- * @param capabilities the required capabilities, of which the peer must offer at least the share
- *     {@link CapabilityMatch#ELIGIBLE}
+ * @param capabilities the capabilities that the task asks for, as {@link WantedCapability} reads
+ *     them
  * @param way the rule that chooses among the eligible peers
  * @param avoided the ids of peers that must not run the task
  */
@@ -47,6 +47,11 @@ public record Requirement(
     capabilities.forEach(out::text);
     avoided.forEach(peer -> out.text(NOT + peer));
     return out.done();
+  }
+
+  /** Reads only the kind from the binary form. */
+  public static String kindOf(Bytes bytes) {
+    return new BinaryReader(bytes).text();
   }
 
   public static Requirement fromBytes(Bytes bytes) {

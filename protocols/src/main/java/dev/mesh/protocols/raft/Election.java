@@ -36,11 +36,14 @@ final class Election {
   /**
    * Starts the election timer after a start of the process. With lease reads, the replica waits as
    * if it had just heard from a leader: it may really have heard from a leader just before a crash,
-   * and the leader's lease relies on this wait.
+   * and the leader's lease relies on this wait. Otherwise, the only voter of a group campaigns at
+   * once, because it has no rival.
    */
   void start() {
     if (state.settings.reads().fromLease()) {
       heardFromLeader();
+    } else if (state.isVoter() && state.membership().isMajority(1)) {
+      state.outbox.setTimer(Timer.ELECTION, 1);
     } else {
       awaitLeader();
     }

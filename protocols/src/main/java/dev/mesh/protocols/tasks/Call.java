@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.CapabilityMatch;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
@@ -95,7 +96,7 @@ public sealed interface Call {
   record Wanted(Set<String> kinds, Set<String> capabilities, Optional<String> task, int max) {
     public boolean accepts(Requirement requirement) {
       return kinds.contains(requirement.kind())
-          && capabilities.containsAll(requirement.capabilities());
+          && CapabilityMatch.of(requirement, capabilities).coverage() == 1;
     }
   }
 

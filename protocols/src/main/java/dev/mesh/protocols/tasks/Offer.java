@@ -1,8 +1,11 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 
 /**
  * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader
@@ -23,6 +26,7 @@ final class Offer {
   private static final long REPEAT_AFTER_MILLIS = 1_000;
 
   private final int slots;
+  private final PerformanceByKind performance = new PerformanceByKind();
   private StandingBid bid;
 
   /** A moving average of the time that a handler takes. */
@@ -41,7 +45,7 @@ final class Offer {
    */
   Offer(int slots) {
     this.slots = slots;
-    this.bid = new StandingBid(1, Set.of(), Set.of(), slots, queue(), 1);
+    this.bid = new StandingBid(1, Set.of(), Set.of(), slots, queue(), 1, Map.of());
   }
 
   int slots() {
@@ -51,11 +55,19 @@ final class Offer {
   /** Updates the bid. It gets a new number if anything differs. */
   void update(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
     int offered = open ? slots : 0;
-    StandingBid same =
-        new StandingBid(bid.number(), kinds, capabilities, offered, queue(), resources);
-    if (!same.equals(bid)) {
-      bid = new StandingBid(bid.number() + 1, kinds, capabilities, offered, queue(), resources);
+    LongFunction<StandingBid> numbered =
+        number ->
+            new StandingBid(
+                number, kinds, capabilities, offered, queue(), resources, performance.all());
+    if (!numbered.apply(bid.number()).equals(bid)) {
+      bid = numbered.apply(bid.number() + 1);
     }
+  }
+
+  /** Adapts the queue and the performance in the bid to the latest runs. */
+  void refresh(long now) {
+    performance.forgetOld(now);
+    update(bid.kinds(), bid.capabilities(), bid.slots() > 0, bid.resources());
   }
 
   /** Stops offering slots. */
@@ -63,7 +75,8 @@ final class Offer {
     update(bid.kinds(), bid.capabilities(), false, bid.resources());
   }
 
-  void taskTook(double millis) {
+  void recordRun(String kind, Outcome outcome, double millis, long now) {
+    performance.record(kind, outcome, millis, now);
     usualMillis += (millis - usualMillis) / 8;
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.Call.Filter;
@@ -21,8 +22,9 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -252,6 +254,7 @@ public final class TaskCodec {
     out.i64(Double.doubleToLongBits(bid.resources()));
     out.texts(bid.kinds());
     out.texts(bid.capabilities());
+    out.list(bid.performance().entrySet(), (it, to) -> it.getValue().writeTo(to.text(it.getKey())));
   }
 
   private static StandingBid readBid(BinaryReader in) {
@@ -261,8 +264,12 @@ public final class TaskCodec {
     double resources = Double.longBitsToDouble(in.i64());
     List<String> kinds = in.texts();
     List<String> capabilities = in.texts();
+    Map<String, Performance> performance = new HashMap<>();
+    for (int left = in.i32(); left > 0; left--) {
+      performance.put(in.text(), Performance.readFrom(in));
+    }
     return new StandingBid(
-        number, new HashSet<>(kinds), new HashSet<>(capabilities), slots, queue, resources);
+        number, Set.copyOf(kinds), Set.copyOf(capabilities), slots, queue, resources, performance);
   }
 
   public static void write(Orders orders, BinaryWriter out) {

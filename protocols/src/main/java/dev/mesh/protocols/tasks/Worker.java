@@ -311,7 +311,7 @@ public final class Worker {
     find(run)
         .ifPresent(
             item -> {
-              offer.taskTook(nanos / 1e6);
+              offer.recordRun(item.award.content().readKind(), outcome, nanos / 1e6, now);
               bytes += output.length();
               item.result =
                   Optional.of(new Result(run.id(), run.token(), item.startedAt, outcome, output));
@@ -345,9 +345,10 @@ public final class Worker {
 
   /**
    * Repeats results that the ledger has not confirmed, and reports tasks that take long. Call it
-   * about ten times a second while the worker is not idle.
+   * about ten times a second while the worker is not idle, and now and then otherwise.
    */
   public void tick(long now) {
+    offer.refresh(now);
     hasNewLoad = reportedHeld != held;
     for (Item item : items.values()) {
       long silence = now - item.reportedAt;

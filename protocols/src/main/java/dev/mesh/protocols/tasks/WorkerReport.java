@@ -1,9 +1,11 @@
 package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -44,6 +46,7 @@ public record WorkerReport(
    * @param slots the number of tasks that the peer runs at once; 0 if it accepts none
    * @param queue the number of further tasks that may wait at the peer
    * @param resources the free share of processor time or memory, whichever is smaller
+   * @param performance the peer's recent runs, by kind
    */
   public record StandingBid(
       long number,
@@ -51,10 +54,12 @@ public record WorkerReport(
       Set<String> capabilities,
       int slots,
       int queue,
-      double resources) {
+      double resources,
+      Map<String, Performance> performance) {
     public StandingBid {
       kinds = Set.copyOf(kinds);
       capabilities = Set.copyOf(capabilities);
+      performance = Map.copyOf(performance);
     }
   }
 

@@ -16,9 +16,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PlacementTest {
   private static final Requirement RESIZE =
@@ -32,13 +36,44 @@ class PlacementTest {
       Set<String> capabilities,
       boolean hasRoom,
       double freeCapacity,
-      double pastPerformance,
-      double resources)
-      implements Bidder {}
+      double reputation,
+      double resources,
+      Map<String, Performance> byKind)
+      implements Bidder {
+    @Override
+    public Performance performance(String kind) {
+      return byKind.getOrDefault(kind, Performance.UNTRIED);
+    }
+  }
+
+  private static Peer experienced(String id, Map<String, Performance> byKind) {
+    return new Peer(new PeerId(id), Set.of("resize", "zip"), Set.of(), true, 1, 0.5, 1, byKind);
+  }
+
+  private static Requirement wanting(String... capabilities) {
+    return new Requirement("resize", Set.of(capabilities), Way.AUCTION);
+  }
+
+  /** Returns the winners of many auctions, so that a tie shows. */
+  private static Set<String> winners(Requirement requirement, Peer... peers) {
+    return IntStream.range(0, 30)
+        .boxed()
+        .flatMap(
+            i -> AUCTION.choose("t" + i, Candidate.among(List.of(peers), requirement)).stream())
+        .map(it -> it.peer().value())
+        .collect(Collectors.toSet());
+  }
 
   private static Peer peer(String id, double freeCapacity, String... capabilities) {
     return new Peer(
-        new PeerId(id), Set.of("resize"), Set.of(capabilities), true, freeCapacity, 0.5, 1);
+        new PeerId(id),
+        Set.of("resize"),
+        Set.of(capabilities),
+        true,
+        freeCapacity,
+        0.5,
+        1,
+        Map.of());
   }
 
   private static Peer random(int number, Random random) {
@@ -55,7 +90,8 @@ class PlacementTest {
         random.nextBoolean(),
         random.nextDouble(),
         random.nextDouble(),
-        random.nextDouble());
+        random.nextDouble(),
+        Map.of());
   }
 
   private static Optional<String> choose(PlacementRule rule, String task, List<Peer> peers) {
@@ -70,8 +106,9 @@ class PlacementTest {
 
   @Test
   void scoreIsTheWeightedSum() {
-    Peer half = new Peer(new PeerId("a"), Set.of("resize"), Set.of(), true, 0.5, 0.25, 0.1);
-    double score = AUCTION.score(new Candidate<>(half, 0.75));
+    Peer half =
+        new Peer(new PeerId("a"), Set.of("resize"), Set.of(), true, 0.5, 0.25, 0.1, Map.of());
+    double score = AUCTION.score(new Candidate<>(half, "resize", 0.75), 0);
     assertEquals(0.4 * 0.75 + 0.3 * 0.5 + 0.2 * 0.25 + 0.1 * 0.1, score, 1e-12);
   }
 
@@ -107,10 +144,13 @@ class PlacementTest {
     List<Candidate<Peer>> able = Candidate.among(peers, RESIZE);
     Optional<Peer> winner = AUCTION.choose("t", able);
     assertEquals(
-        able.stream().filter(it -> it.bidder().hasRoom()).mapToDouble(AUCTION::score).max(),
+        able.stream()
+            .filter(it -> it.bidder().hasRoom())
+            .mapToDouble(it -> AUCTION.score(it, 0))
+            .max(),
         winner.stream()
             .flatMap(it -> able.stream().filter(candidate -> candidate.bidder().equals(it)))
-            .mapToDouble(AUCTION::score)
+            .mapToDouble(it -> AUCTION.score(it, 0))
             .max());
   }
 
@@ -166,10 +206,48 @@ class PlacementTest {
   }
 
   @Test
-  void weightedMatchDoesNotDependOnTheOrderOfCapabilities() {
-    Map<String, Double> weights = Map.of("gpu", 3.0, "ssd", 1.0);
-    assertEquals(0.75, CapabilityMatch.of(weights, Set.of("gpu")), 1e-12);
-    assertThrows(
-        IllegalArgumentException.class, () -> CapabilityMatch.of(Map.of("gpu", 0.0), Set.of()));
+  void weightsDecideWhoIsEligible() {
+    assertEquals(
+        Set.of("a"), winners(wanting("gpu:7", "ssd:3"), peer("a", 0, "gpu"), peer("b", 1, "ssd")));
+    assertEquals(Set.of(), winners(wanting("gpu:69", "ssd:31"), peer("a", 1, "gpu")));
+  }
+
+  @Test
+  void noWeightMakesUpForARequiredCapability() {
+    Requirement requirement = wanting("gpu:required", "ssd:100");
+    assertEquals(Set.of(), winners(requirement, peer("a", 1, "ssd")));
+    String why = Candidate.whyNone(List.of(peer("a", 1, "ssd")), requirement);
+    assertTrue(why.endsWith("the best is a, which lacks gpu"), why);
+  }
+
+  @Test
+  void aPreferredCapabilityWinsButIsNotNeeded() {
+    Requirement requirement = wanting("ssd:preferred:5");
+    assertEquals(Set.of("b"), winners(requirement, peer("a", 1), peer("b", 0.5, "ssd")));
+    assertEquals(Set.of("a"), winners(requirement, peer("a", 1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "gpu:0", "gpu:101", "gpu:", "gpu:3:required", "gpu:nice", "!gpu"})
+  void refusesMalformedCapabilities(String text) {
+    assertEquals(Optional.empty(), WantedCapability.parse(text));
+  }
+
+  @Test
+  void eachKindGoesToThePeerThatRunsItFaster() {
+    Performance fast = Performance.UNTRIED.afterSuccess(100);
+    Performance slow = Performance.UNTRIED.afterSuccess(300);
+    Peer a = experienced("a", Map.of("resize", fast, "zip", slow));
+    Peer b = experienced("b", Map.of("resize", slow, "zip", fast));
+    assertEquals(Set.of("a"), winners(wanting(), a, b));
+    assertEquals(Set.of("b"), winners(new Requirement("zip", Set.of(), Way.AUCTION), a, b));
+  }
+
+  @Test
+  void aFailingPeerLosesAndAnUntriedPeerGetsItsChance() {
+    Peer failing = experienced("failing", Map.of("resize", Performance.UNTRIED.afterFailure()));
+    Peer slow = experienced("slow", Map.of("resize", Performance.UNTRIED.afterSuccess(9_000)));
+    assertEquals(
+        Set.of("slow", "new"), winners(wanting(), failing, slow, experienced("new", Map.of())));
   }
 }

@@ -3,20 +3,29 @@ package dev.mesh.protocols.tasks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.Performance;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class WorkerTest {
@@ -27,9 +36,21 @@ class WorkerTest {
   private final Set<AwardId> queue = new HashSet<>();
 
   private long ordered;
+  private long knownBid = 1;
 
   private static AwardedTask award(String id, long token) {
-    TaskContent content = new TaskContent(0, Bytes.EMPTY, Bytes.EMPTY);
+    Bytes requirement = new Requirement("zip", Set.of(), Requirement.Way.AUCTION).toBytes();
+    TaskSpec spec =
+        new TaskSpec(
+            requirement,
+            0,
+            0,
+            0,
+            Long.MAX_VALUE,
+            Predecessors.NONE,
+            Optional.empty(),
+            Optional.empty());
+    TaskContent content = TaskContent.of(spec, Bytes.EMPTY);
     return new AwardedTask(id, token, 1, 0, content, Steps.NONE);
   }
 
@@ -38,7 +59,14 @@ class WorkerTest {
     ordered += awards.size();
     Orders orders =
         new Orders(
-            SELF.incarnation(), ordered, 1, awards, confirmed, List.of(), List.of(), recalled);
+            SELF.incarnation(),
+            ordered,
+            knownBid,
+            awards,
+            confirmed,
+            List.of(),
+            List.of(),
+            recalled);
     return worker.receive(orders, queue::remove, 0);
   }
 
@@ -145,7 +173,9 @@ class WorkerTest {
     worker.tick(1_000);
     assertEquals(1, worker.report(1_000).orElseThrow().results().size());
     worker.leaderChanged(1_001);
-    assertEquals(1, worker.report(1_001).orElseThrow().results().size());
+    WorkerReport repeated = worker.report(1_001).orElseThrow();
+    assertEquals(1, repeated.results().size());
+    knownBid = repeated.bid().orElseThrow().number();
     order(List.of(), List.of(new AwardId("x", 1)), List.of());
     worker.tick(3_000);
     assertTrue(worker.report(3_000).filter(it -> !it.results().isEmpty()).isEmpty());
@@ -228,5 +258,37 @@ class WorkerTest {
     worker.report(0);
     worker.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 0, 0);
     assertEquals(Optional.of(1), worker.report(0).map(WorkerReport::held));
+  }
+
+  private void run(String id, Outcome outcome, long millis) {
+    order(award(id, 1));
+    start(id, 1);
+    worker.ended(new AwardId(id, 1), outcome, Bytes.EMPTY, millis * 1_000_000, 0);
+  }
+
+  /** Returns the bid after a tick, as another peer would read it. */
+  private WorkerReport.StandingBid bidAt(long now) {
+    worker.tick(now);
+    BinaryWriter out = new BinaryWriter(256);
+    TaskCodec.write(worker.report(now).orElseThrow(), out);
+    return TaskCodec.readReport(new BinaryReader(out.done())).bid().orElseThrow();
+  }
+
+  @Test
+  void bidsWithItsPerformanceUntilTheRunsAreOld() {
+    run("x", Outcome.SUCCESS, 40);
+    run("y", Outcome.FAILURE, 1);
+    run("z", Outcome.SUSPENDED, 1);
+    assertEquals(
+        Map.of("zip", new Performance(0.875, OptionalDouble.of(40))), bidAt(100).performance());
+    assertEquals(Map.of(), bidAt(PerformanceByKind.FORGET_AFTER_MILLIS).performance());
+  }
+
+  @Test
+  void adaptsItsQueueAtTheNextTick() {
+    IntStream.range(0, 50).forEach(i -> run("short-" + i, Outcome.SUCCESS, 1));
+    assertEquals(16, bidAt(100).queue());
+    run("long", Outcome.SUCCESS, 1_000);
+    assertEquals(0, bidAt(200).queue());
   }
 }

@@ -97,6 +97,9 @@ public final class TaskText {
     if (isCompleted(task)) {
       console.print("");
       console.print(result(task));
+    } else if (!task.path("output").asText().isEmpty()) {
+      console.print("");
+      console.print(task.path("output").asText().stripTrailing());
     }
     if (task.path("stale").asBoolean()) {
       console.report("mesh: this peer reaches no majority, so this may be out of date");

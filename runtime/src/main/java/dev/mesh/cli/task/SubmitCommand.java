@@ -62,7 +62,8 @@ public final class SubmitCommand implements Callable<Integer> {
       names = "--capabilities",
       split = ",",
       paramLabel = "A,B",
-      description = "Capabilities that a peer needs to run the task.")
+      description =
+          "Capabilities that the task asks for, such as gpu:required, ssd:preferred, or arm:3 with a weight.")
   private List<String> capabilities;
 
   @Option(

@@ -1,11 +1,12 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "task",
     mixinStandardHelpOptions = true,
-    description = "Show a task, its history and its result.")
+    description = "Show a task, its history and its result or its output so far.")
 public final class TaskCommand implements Callable<Integer> {
   @Mixin private ClientOptions mesh;
 
@@ -46,7 +47,12 @@ public final class TaskCommand implements Callable<Integer> {
     } else if (wait != null) {
       return WaitForEnd.awaitAndPrint(mesh, id, wait);
     }
-    JsonNode task = mesh.client().get("/v1/tasks/" + Urls.encode(id));
+    String path = "/v1/tasks/" + Urls.encode(id);
+    MeshClient client = mesh.client();
+    ObjectNode task = (ObjectNode) client.get(path);
+    if (!why && TaskText.status(task).equals("running")) {
+      task.set("output", client.get(path + "/handler").path("output"));
+    }
     if (why) {
       mesh.print(task, TaskText.explain(task));
     } else {

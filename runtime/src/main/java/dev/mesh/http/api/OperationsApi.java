@@ -3,11 +3,11 @@ package dev.mesh.http.api;
 import dev.mesh.backup.Manifest;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import java.util.List;
+import dev.mesh.task.RunningHandler;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Backups, and stack traces of running task handlers. Implementations are thread-safe and do not
+ * Backups, and the state of running task handlers. Implementations are thread-safe and do not
  * block.
  */
 public interface OperationsApi {
@@ -17,8 +17,6 @@ public interface OperationsApi {
 
   void endBackup(String id);
 
-  /**
-   * Returns the stack trace of a task's handler; empty if the handler does not run at that peer.
-   */
-  CompletionStage<List<String>> stackOf(PeerId peer, String task);
+  /** Asks a peer for the state of a task's handler. */
+  CompletionStage<RunningHandler> handlerOf(PeerId peer, String task);
 }

@@ -1,10 +1,10 @@
 package dev.mesh.mcp.tools;
 
-import dev.mesh.persistence.Stages;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.swarm.Mailbox;
 import dev.mesh.protocols.swarm.Roster;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.mesh.mcp.tools;
 
-import dev.mesh.persistence.Stages;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.lock.LockException;
@@ -10,6 +9,7 @@ import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.swarm.Mailbox;
 import dev.mesh.protocols.swarm.Reservations;
 import dev.mesh.protocols.swarm.Roster;

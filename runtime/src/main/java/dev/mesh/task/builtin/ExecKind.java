@@ -9,15 +9,18 @@ import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.service.ExecSettings;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -29,18 +32,19 @@ import java.util.function.Function;
  *
  * <p>{@link ExecSettings} limits the programs, their environment and their time.
  *
- * <p>While the command runs, the latest line of its output is the progress of the task.
+ * <p>While the command runs, operators see the end of both output streams, and the latest line of
+ * its standard output is the progress of the task.
  *
  * <p>The result is {@code {"exitCode", "stdout", "stderr", "truncated"}}. It has at most {@value
- * #MAX_OUTPUT} bytes of each stream, or fewer if they do not fit into a result. An exit code other
- * than 0 is a failure. When the task is cancelled or expires, its process and all child processes
- * are killed.
+ * #MAX_OUTPUT} characters of each stream, or fewer if they do not fit into a result. An exit code
+ * other than 0 is a failure. When the task is cancelled or expires, its process and all child
+ * processes are killed.
  */
 final class ExecKind implements TaskHandler {
   static final int MAX_OUTPUT = 64 * 1024;
 
   private static final int MAX_ERROR_TEXT = 500;
-  private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long PROGRESS_MILLIS = 250;
   private static final String PLACEHOLDER = "{}";
 
   private final ExecSettings settings;
@@ -81,9 +85,11 @@ final class ExecKind implements TaskHandler {
     Process process = start(command);
     try {
       process.getOutputStream().close();
-      CompletableFuture<Output> stdout = read(process.getInputStream(), context::progress);
-      CompletableFuture<Output> stderr = read(process.getErrorStream(), line -> {});
-      if (!process.waitFor(settings.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
+      AtomicReference<String> latest = new AtomicReference<>("");
+      Consumer<String> print = context::print;
+      CompletableFuture<Output> stdout = read(process.getInputStream(), print.andThen(latest::set));
+      CompletableFuture<Output> stderr = read(process.getErrorStream(), print);
+      if (!awaitExit(process, () -> lastLine(latest.getAndSet("")).ifPresent(context::progress))) {
         throw new PermanentFailure(
             "'%s' was killed after %s; divide the work, or raise mesh.tasks.exec.timeout"
                 .formatted(command.get(0), settings.timeout()));
@@ -96,6 +102,19 @@ final class ExecKind implements TaskHandler {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
     }
+  }
+
+  /**
+   * Waits for the process, and reports its progress meanwhile. Returns false after the time-out.
+   */
+  private boolean awaitExit(Process process, Runnable reportProgress) throws InterruptedException {
+    for (long left = settings.timeout().toMillis(); left > 0; left -= PROGRESS_MILLIS) {
+      if (process.waitFor(Math.min(left, PROGRESS_MILLIS), TimeUnit.MILLISECONDS)) {
+        return true;
+      }
+      reportProgress.run();
+    }
+    return false;
   }
 
   private static List<String> command(TaskContext context, JsonNode payload) {
@@ -159,11 +178,11 @@ final class ExecKind implements TaskHandler {
   /**
    * Keeps the beginning of a stream, and reads all of it, so that the process does not block.
    *
-   * @param progress called with the latest line now and then
+   * @param listener gets all text as it arrives
    */
-  private static CompletableFuture<Output> read(InputStream stream, Consumer<String> progress) {
+  private static CompletableFuture<Output> read(InputStream stream, Consumer<String> listener) {
     return CompletableFuture.supplyAsync(
-        () -> drain(stream, progress),
+        () -> drain(stream, listener),
         reading -> {
           Thread reader = new Thread(reading, "mesh-exec-output");
           reader.setDaemon(true);
@@ -171,30 +190,25 @@ final class ExecKind implements TaskHandler {
         });
   }
 
-  private static Output drain(InputStream stream, Consumer<String> progress) {
-    long reportedAt = System.nanoTime();
-    ByteArrayOutputStream kept = new ByteArrayOutputStream();
+  private static Output drain(InputStream stream, Consumer<String> listener) {
+    StringBuilder kept = new StringBuilder();
     boolean truncated = false;
-    byte[] chunk = new byte[8192];
-    try (stream) {
-      for (int length = stream.read(chunk); length >= 0; length = stream.read(chunk)) {
-        int room = Math.min(length, MAX_OUTPUT - kept.size());
-        kept.write(chunk, 0, room);
+    char[] chunk = new char[8192];
+    try (Reader text = new InputStreamReader(stream, StandardCharsets.UTF_8)) {
+      for (int length = text.read(chunk); length >= 0; length = text.read(chunk)) {
+        int room = Math.min(length, MAX_OUTPUT - kept.length());
+        kept.append(chunk, 0, room);
         truncated |= room < length;
-        if (System.nanoTime() - reportedAt >= PROGRESS_NANOS) {
-          reportedAt = System.nanoTime();
-          progress.accept(lastLine(new String(chunk, 0, length, StandardCharsets.UTF_8)));
-        }
+        listener.accept(new String(chunk, 0, length));
       }
     } catch (IOException e) {
       truncated = true; // the process was killed
     }
-    return new Output(kept.toString(StandardCharsets.UTF_8), truncated);
+    return new Output(kept.toString(), truncated);
   }
 
-  private static String lastLine(String text) {
-    String lines = text.stripTrailing();
-    return lines.substring(lines.lastIndexOf('\n') + 1);
+  private static Optional<String> lastLine(String text) {
+    return text.stripTrailing().lines().reduce((earlier, later) -> later);
   }
 
   private record Output(String text, boolean truncated) {

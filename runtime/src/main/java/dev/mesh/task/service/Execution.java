@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
@@ -29,6 +30,8 @@ import java.util.stream.Stream;
 final class Execution implements TaskContext, Runnable {
   private static final int MAX_PROGRESS = 200;
   private static final int MAX_ERROR = 2_000;
+  private static final int MAX_OUTPUT = 16_000;
+  private static final int MAX_FRAMES = 100;
 
   /** A task that was awarded to this peer, with its kind and deadline. */
   record Run(AwardedTask award, String kind, long deadline) {
@@ -52,6 +55,7 @@ final class Execution implements TaskContext, Runnable {
   private volatile long startedAt;
   private volatile TaskSpans spans = TaskSpans.NONE;
   private Thread thread;
+  private final StringBuilder printed = new StringBuilder(0);
 
   Execution(
       Run run,
@@ -116,8 +120,12 @@ final class Execution implements TaskContext, Runnable {
     }
   }
 
-  synchronized Stream<StackTraceElement> stack() {
-    return thread == null ? Stream.empty() : Stream.of(thread.getStackTrace());
+  /** Returns the state of the handler; empty if it is not running. */
+  synchronized Optional<RunningHandler> inspect() {
+    return Optional.ofNullable(thread)
+        .map(it -> Stream.of(it.getStackTrace()).limit(MAX_FRAMES).map(Object::toString).toList())
+        // The detour through UTF-8 replaces half a surrogate pair, which could not be sent.
+        .map(stack -> new RunningHandler(stack, Bytes.utf8(printed.toString()).asUtf8()));
   }
 
   private synchronized void enter() {
@@ -223,6 +231,12 @@ final class Execution implements TaskContext, Runnable {
   @Override
   public void progress(String note) {
     listener.progressed(run.id(), shortenProgress(note));
+  }
+
+  @Override
+  public synchronized void print(String text) {
+    printed.append(text, Math.max(0, text.length() - MAX_OUTPUT), text.length());
+    printed.delete(0, Math.max(0, printed.length() - MAX_OUTPUT));
   }
 
   @Override

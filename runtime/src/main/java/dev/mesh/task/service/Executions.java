@@ -8,10 +8,10 @@ import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.Tasks;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,7 +21,6 @@ import java.util.function.Supplier;
 
 /** Runs the handlers of this peer's worker. Thread-safe. */
 public final class Executions implements AutoCloseable {
-  private static final int MAX_FRAMES = 100;
 
   /** Receives the results and progress of runs, on any thread. */
   interface Listener {
@@ -82,7 +81,7 @@ public final class Executions implements AutoCloseable {
   void start(AwardedTask award, Listener listener) {
     AwardId id = new AwardId(award.id(), award.token());
     TaskSpec spec = award.content().readSpec();
-    String kind = Requirement.fromBytes(spec.requirement()).kind();
+    String kind = Requirement.kindOf(spec.requirement());
     Optional<TaskHandler> handler = handlers.of(kind);
     if (handler.isEmpty()) {
       String error = "the peer has no handler for kind '" + kind + "'";
@@ -128,16 +127,13 @@ public final class Executions implements AutoCloseable {
     open.remove(run);
   }
 
-  /**
-   * Returns the innermost stack frames of a task's handler; empty if the handler does not run here.
-   */
-  public List<String> stackOf(String task) {
+  /** Returns the state of a task's handler, if the handler runs here. */
+  public RunningHandler handlerOf(String task) {
     return open.values().stream()
         .filter(it -> it.id().equals(task))
-        .flatMap(Execution::stack)
-        .limit(MAX_FRAMES)
-        .map(StackTraceElement::toString)
-        .toList();
+        .flatMap(it -> it.inspect().stream())
+        .findFirst()
+        .orElse(RunningHandler.NONE);
   }
 
   /** Cancels a run, if it has not ended. */

@@ -136,7 +136,7 @@ final class MeshClaims implements TaskClaims {
     TaskSpec spec = award.content().readSpec();
     return new Claimed(
         award.id(),
-        Requirement.fromBytes(spec.requirement()).kind(),
+        Requirement.kindOf(spec.requirement()),
         award.content().payload(),
         award.attempt(),
         award.token(),

@@ -437,8 +437,12 @@ public final class TaskNode {
     run(() -> worker.offer(kinds, capabilities, open, resources));
   }
 
-  /** Drops ended tasks that are too old. Call it now and then. Any thread. */
-  public void forgetOldTasks() {
+  /**
+   * Drops ended tasks and records of performance that are too old. Call it now and then. Any
+   * thread.
+   */
+  public void forgetOld() {
+    run(() -> worker.tick(now()));
     run(() -> desk().ifPresent(desk -> desk.forgetOld(now())));
   }
 

@@ -1,7 +1,6 @@
 package dev.mesh.task.service;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -41,7 +40,7 @@ final class TaskViews {
             .or(() -> lastError(task));
     return new TaskView(
         task.id(),
-        Requirement.fromBytes(task.content().readSpec().requirement()).kind(),
+        task.content().readKind(),
         status(view.phase()),
         new Attempt(
             task.award().map(it -> it.worker().peer()),

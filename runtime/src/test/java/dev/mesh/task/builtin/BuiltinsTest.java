@@ -227,6 +227,9 @@ class BuiltinsTest {
     public void progress(String note) {}
 
     @Override
+    public void print(String output) {}
+
+    @Override
     public boolean cancelled() {
       return false;
     }

@@ -127,7 +127,7 @@ final class Claims {
     Bytes payload = task.content().payload();
     return new Preview(
         task.id(),
-        Requirement.fromBytes(spec.requirement()).kind(),
+        Requirement.kindOf(spec.requirement()),
         spec.priority(),
         payload.slice(0, Math.min(payload.length(), PREVIEW_BYTES)));
   }

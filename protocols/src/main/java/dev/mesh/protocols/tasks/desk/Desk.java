@@ -344,19 +344,19 @@ public final class Desk {
   /**
    * Processes a worker's report.
    *
-   * @param pastPerformance the reputation of the peer, 0 to 1
+   * @param reputation the reputation of the peer, 0 to 1
    */
-  public void receive(WorkerReport report, double pastPerformance, long time) {
+  public void receive(WorkerReport report, double reputation, long time) {
     advanceTime(time);
     if (workers.register(report)) {
       awards.loseBefore(report.worker());
       updateWaiting();
     }
-    workers.find(report.worker()).ifPresent(worker -> receive(worker, report, pastPerformance));
+    workers.find(report.worker()).ifPresent(worker -> receive(worker, report, reputation));
   }
 
-  private void receive(WorkerAccount worker, WorkerReport report, double pastPerformance) {
-    if (worker.update(report, pastPerformance)) {
+  private void receive(WorkerAccount worker, WorkerReport report, double reputation) {
+    if (worker.update(report, reputation)) {
       updateWaiting();
     }
     report.results().forEach(result -> results.receive(worker, result));

@@ -176,7 +176,7 @@ final class TaskQueue {
     }
     TaskRecord task = waitingTask(id).orElseThrow();
     TaskSpec spec = task.content().readSpec();
-    String kind = Requirement.fromBytes(spec.requirement()).kind();
+    String kind = Requirement.kindOf(spec.requirement());
     Optional<WorkerAccount> worker =
         desk.presentWorker(peer).filter(it -> it.kinds().contains(kind));
     if (worker.isEmpty()) {

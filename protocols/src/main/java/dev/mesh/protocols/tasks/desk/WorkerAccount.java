@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Bidder;
+import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
@@ -20,7 +21,7 @@ import java.util.Set;
 final class WorkerAccount implements Bidder {
   private final WorkerId id;
   private StandingBid bid;
-  private double pastPerformance;
+  private double reputation;
 
   /** The number of tasks that the worker held at its latest report. */
   private int held;
@@ -56,8 +57,8 @@ final class WorkerAccount implements Bidder {
    * Updates the worker's state from a report. Returns whether its kinds or capabilities have
    * changed.
    */
-  boolean update(WorkerReport report, double performance) {
-    pastPerformance = performance;
+  boolean update(WorkerReport report, double latestReputation) {
+    reputation = latestReputation;
     held = report.held();
     awardsSeen = Math.max(awardsSeen, Math.min(awardsSent, report.awardsSeen()));
     if (report.bid().isEmpty()) {
@@ -178,12 +179,17 @@ final class WorkerAccount implements Bidder {
   }
 
   @Override
-  public double pastPerformance() {
-    return pastPerformance;
+  public double reputation() {
+    return reputation;
   }
 
   @Override
   public double resources() {
     return bid.resources();
+  }
+
+  @Override
+  public Performance performance(String kind) {
+    return bid.performance().getOrDefault(kind, Performance.UNTRIED);
   }
 }

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
 import java.util.Optional;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -51,6 +52,10 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
 
   public TaskSpec readSpec() {
     return TaskSpec.readFrom(new BinaryReader(spec));
+  }
+
+  public String readKind() {
+    return Requirement.kindOf(readSpec().requirement());
   }
 
   public Optional<Trace> readTrace() {

@@ -196,7 +196,7 @@ final class DeskFixture {
   }
 
   void offer(WorkerId worker, int slots, String kind) {
-    StandingBid bid = new StandingBid(1, Set.of(kind), Set.of(), slots, 0, 1);
+    StandingBid bid = new StandingBid(1, Set.of(kind), Set.of(), slots, 0, 1, Map.of());
     report(worker, Optional.of(bid), 0, List.of(), List.of());
   }
 

@@ -1,0 +1,66 @@
+package dev.mesh.cli.task;
+
+import static dev.mesh.node.TestNode.assertHas;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.mesh.node.TestNode;
+import dev.mesh.task.Task;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Looks at tasks of a real peer before they have ended. */
+class RunningTaskTest {
+  private static TestNode peer;
+
+  @BeforeAll
+  static void start(@TempDir Path folder) {
+    peer =
+        TestNode.start(
+            folder, "mesh.tasks { exec.allow = [sh], slots = 4 }, mesh.capabilities = [ssd]");
+    peer.mesh();
+  }
+
+  @AfterAll
+  static void stop() {
+    peer.close();
+  }
+
+  private static void startScript(String id, String script) {
+    Task task =
+        Task.of("exec", Map.of("command", List.of("sh", "-c", script + "; sleep 600"))).id(id);
+    peer.mesh().tasks().enqueue(task).toCompletableFuture().join();
+  }
+
+  private static void awaitText(String command, String text) {
+    await().untilAsserted(() -> assertHas(text, peer.run(0, command)));
+  }
+
+  @Test
+  void showsWhatACommandPrintedBeforeItFellSilent() {
+    startScript("quiet", "echo first; echo oops >&2; echo second");
+    for (String text : List.of("progress  second", "first", "oops")) {
+      awaitText("task quiet", text);
+    }
+  }
+
+  @Test
+  void keepsOnlyTheEndOfALongOutput() {
+    startScript("loud", "echo first; seq 100000");
+    awaitText("task loud", "99999\n100000");
+    assertFalse(peer.run(0, "task loud").contains("first"));
+  }
+
+  @Test
+  void namesTheRequiredCapabilityThatNoPeerHas() {
+    peer.run(0, "submit --kind echo --wait 1m --capabilities ssd:required,gpu:preferred");
+    peer.run(0, "submit --kind echo --id render --capabilities ssd:9,gpu:required");
+    awaitText("task render --why", "which lacks gpu");
+    assertHas("'gpu:0'", peer.run(2, "submit --kind echo --capabilities gpu:0"));
+  }
+}
