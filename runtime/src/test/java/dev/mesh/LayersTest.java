@@ -18,6 +18,7 @@ import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.serialization.JsonValues;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -93,11 +94,13 @@ class LayersTest {
           .mayOnlyBeAccessedByLayers("peer", "node", "http")
           .whereLayer("tasks")
           .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "http", "command line")
-          // OpenCalls also ends HTTP requests when the peer stops; Failures unwraps exceptions.
+          // OpenCalls also ends HTTP requests when the peer stops; the others are plain helpers.
           .ignoreDependency(
-              resideInAPackage("dev.mesh.http.."), belongToAnyOf(OpenCalls.class, Failures.class))
+              resideInAPackage("dev.mesh.http.."),
+              belongToAnyOf(OpenCalls.class, Failures.class, Stages.class))
           .ignoreDependency(
-              resideInAPackage("dev.mesh.mcp.."), belongToAnyOf(JsonValues.class, Failures.class));
+              resideInAPackage("dev.mesh.mcp.."),
+              belongToAnyOf(JsonValues.class, Failures.class, Stages.class));
 
   @ArchTest
   static final ArchRule httpUsesPublicInterfacesOnly =

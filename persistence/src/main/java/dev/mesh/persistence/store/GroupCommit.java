@@ -33,6 +33,12 @@ final class GroupCommit implements AutoCloseable {
 
   private static final int SYNCS_IN_AVERAGE = 10;
 
+  /**
+   * Writes of at least this size run on the store's own thread. They show that the event loop is
+   * busy, and a busy loop gains more by working on than it loses by waking a thread.
+   */
+  static final int LARGE_WRITE_BYTES = 2048;
+
   private record QueuedWrite(Batch batch, Durability durability, WriteCallback callback) {}
 
   private final String folder;
@@ -81,7 +87,7 @@ final class GroupCommit implements AutoCloseable {
     return thread;
   }
 
-  /** Sets the executor that writes from now on; empty for the store's own thread. */
+  /** Sets the executor of small writes; empty for the store's own thread. */
   void writeOn(Optional<Executor> executor) {
     preferred = executor.orElse(writer);
   }
@@ -115,8 +121,9 @@ final class GroupCommit implements AutoCloseable {
    * down.
    */
   private void schedule() {
+    Executor executor = budget.bytes() < LARGE_WRITE_BYTES ? preferred : writer;
     try {
-      preferred.execute(this::writeOnce);
+      executor.execute(this::writeOnce);
     } catch (RejectedExecutionException ended) {
       preferred = writer;
       scheduleOnWriter();

@@ -237,9 +237,9 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Makes {@code executor} do all writing from now on. If most writes come from one event loop, use
-   * that loop: then no other thread has to be woken. If {@code executor} is empty or has ended, the
-   * store's own thread writes.
+   * Makes {@code executor} do the small writes from now on. If most writes come from one event
+   * loop, use that loop: then no other thread has to be woken. If {@code executor} is empty or has
+   * ended, the store's own thread writes.
    */
   public void writeOn(Optional<Executor> executor) {
     groupCommit.writeOn(executor);

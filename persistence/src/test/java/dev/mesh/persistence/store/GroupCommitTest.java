@@ -136,6 +136,17 @@ class GroupCommitTest {
   }
 
   @Test
+  void aLargeWriteDoesNotOccupyTheGivenExecutor() {
+    Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    try (Store store = open(settings())) {
+      store.writeOn(Optional.of(tasks::add));
+      disk.permits.release(1);
+      write(store, "a".repeat(GroupCommit.LARGE_WRITE_BYTES), Durability.SYNCED).join();
+      assertTrue(tasks.isEmpty());
+    }
+  }
+
+  @Test
   void writesOnItsOwnThreadOnceTheExecutorHasEnded() {
     try (Store store = open(settings())) {
       store.writeOn(

@@ -192,4 +192,11 @@ class RaftTest extends SingleReplica {
     raft.step(new Input.Receive(C, FIRST_INCARNATION, new Message.VoteRequest(4, 9, 4, false)));
     assertEquals(List.of(new Effect.Send(C, new Message.VoteResponse(4, false))), raft.flush());
   }
+
+  @Test
+  void onlyASoleVoterCampaignsRightAfterItsStart() {
+    Effect atOnce = new Effect.SetTimer(Timer.ELECTION, 1);
+    assertTrue(raft(Membership.of(List.of(A))).start().contains(atOnce));
+    assertFalse(raft(Membership.of(List.of(A, B))).start().contains(atOnce));
+  }
 }

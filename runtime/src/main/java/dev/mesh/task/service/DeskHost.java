@@ -30,9 +30,9 @@ import java.util.random.RandomGenerator;
 final class DeskHost implements LeaderService {
   /**
    * The shortest time between two proposals while an entry is uncommitted, so that entries batch
-   * more tasks.
+   * more tasks and need fewer syncs. A full entry does not wait.
    */
-  private static final long ENTRY_EVERY_NANOS = 1_000_000;
+  private static final long ENTRY_EVERY_NANOS = 4_000_000;
 
   private static final int MAX_UNDER_WAY = 8;
 
@@ -113,7 +113,8 @@ final class DeskHost implements LeaderService {
     }
     int underWay = desk.get().uncommittedEntries();
     long now = System.nanoTime();
-    if (underWay == 0 || (underWay < MAX_UNDER_WAY && now - lastEntryAt >= ENTRY_EVERY_NANOS)) {
+    boolean isDue = now - lastEntryAt >= ENTRY_EVERY_NANOS || desk.get().hasFullEntry();
+    if (underWay == 0 || (underWay < MAX_UNDER_WAY && isDue)) {
       desk.get()
           .takeEntry()
           .ifPresent(

@@ -191,7 +191,6 @@ public final class TaskNode {
       turn.get().orders().forEach((to, orders) -> sendParts(to, new Work(desk.term(), orders)));
       turn.get().answers().forEach((to, answers) -> sendParts(to, new Answers(answers)));
       turn.get().lookups().forEach(lookup -> lookUp(desk, lookup));
-      turn.get().runs().forEach(peer.recordRuns());
     }
   }
 
@@ -230,6 +229,7 @@ public final class TaskNode {
     worker.tick(now());
     calls.tick(now());
     host.ifPresent(it -> it.tick(present));
+    desk().ifPresent(it -> it.takeRuns().forEach(peer.recordRuns()));
     if (mustSeekLeader(present)) {
       seekLeader(present);
     }

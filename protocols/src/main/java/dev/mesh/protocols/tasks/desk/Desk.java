@@ -64,18 +64,19 @@ public final class Desk {
   private static final int PAGES_PER_RETENTION = 10;
 
   /**
+   * The most ids of dropped tasks that the ledger remembers. Each id takes heap at every replica.
+   */
+  static final int MAX_DROPPED_IDS = 500_000;
+
+  /**
    * Work for the host of a desk.
    *
    * @param answers for each calling peer
    * @param orders for each worker
    * @param lookups reads of ended tasks, which may be on disk
-   * @param runs the number of successful and failed runs at each peer, for its reputation
    */
   public record Output(
-      Map<PeerId, List<Answer>> answers,
-      Map<PeerId, Orders> orders,
-      List<Lookup> lookups,
-      Map<PeerId, RunCounts> runs) {}
+      Map<PeerId, List<Answer>> answers, Map<PeerId, Orders> orders, List<Lookup> lookups) {}
 
   /** A read of ended tasks. The host sends the answer to the caller. */
   public sealed interface Lookup {
@@ -219,7 +220,8 @@ public final class Desk {
 
   /**
    * Drops ended tasks that are too old or take too much space. Their ids stay known for twice the
-   * retention. Call this now and then, also while the desk is idle.
+   * retention, but only about {@value #MAX_DROPPED_IDS} of them. Call this now and then, also while
+   * the desk is idle.
    */
   public void forgetOld(long time) {
     advanceTime(time);
@@ -234,7 +236,8 @@ public final class Desk {
         Math.max(
             ended.firstPageAfter(now - settings.retentionMillis()),
             ended.firstPageWithin(settings.maxEndedBytes()));
-    int known = Math.min(kept, ended.firstPageAfter(now - 2 * settings.retentionMillis()));
+    int recent = Math.min(kept, ended.firstPageAfter(now - 2 * settings.retentionMillis()));
+    int known = Math.max(recent, ended.pageBefore(kept, MAX_DROPPED_IDS));
     if (kept > ended.firstKept() || known > ended.firstKnown()) {
       Draft draft = draft();
       draft.entry.forget(kept, known);
@@ -260,6 +263,11 @@ public final class Desk {
     drafts.putBack();
   }
 
+  /** Returns whether the next entry has stopped growing, so that waiting gains nothing. */
+  public boolean hasFullEntry() {
+    return drafts.hasFullEntry();
+  }
+
   /** Returns the number of entries in the log that are not committed yet. */
   public int uncommittedEntries() {
     return drafts.proposed();
@@ -277,8 +285,14 @@ public final class Desk {
 
   /** Returns the answers, orders and other work that have accumulated since the last call. */
   public Output takeOutput() {
-    return new Output(
-        replies.takeAnswers(), workers.takeOrders(), replies.takeLookups(), results.takeRuns());
+    return new Output(replies.takeAnswers(), workers.takeOrders(), replies.takeLookups());
+  }
+
+  /**
+   * Returns the runs that have ended at each peer since the last call, for the peer's reputation.
+   */
+  public Map<PeerId, RunCounts> takeRuns() {
+    return results.takeRuns();
   }
 
   // ---- calls

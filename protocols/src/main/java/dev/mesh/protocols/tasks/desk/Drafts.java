@@ -57,6 +57,10 @@ final class Drafts {
     return last;
   }
 
+  boolean hasFullEntry() {
+    return waiting.size() > 1;
+  }
+
   boolean isEmpty() {
     return waiting.isEmpty() && proposed.isEmpty();
   }

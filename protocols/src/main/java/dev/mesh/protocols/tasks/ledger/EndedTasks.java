@@ -42,7 +42,7 @@ public final class EndedTasks {
     }
   }
 
-  private record PageInfo(long lastEnd, long bytes) {}
+  private record PageInfo(long lastEnd, long bytes, int tasks) {}
 
   /** The place of a record: the number of its page, and its number on that page. */
   private record Place(int page, int number) {
@@ -112,7 +112,7 @@ public final class EndedTasks {
   private void endPage() {
     Page page = new Page(number, lastEnd, records.done(), hashes.done());
     unstored.put(number, page);
-    keep(page.number(), page.lastEnd(), page.records().length());
+    keep(page.number(), page.lastEnd(), page.records().length(), page.hashes());
     records = new BinaryWriter(PAGE_BYTES + PAGE_BYTES / 8);
     hashes = new BinaryWriter(4096);
     firstEnd = 0;
@@ -126,8 +126,8 @@ public final class EndedTasks {
     }
   }
 
-  private void keep(int page, long end, long bytes) {
-    full.put(page, new PageInfo(end, bytes));
+  private void keep(int page, long end, long bytes, Bytes ids) {
+    full.put(page, new PageInfo(end, bytes, ids.length() / HASH_BYTES));
     keptBytes += isKept(page) ? bytes : 0;
     number = page + 1;
   }
@@ -211,6 +211,19 @@ public final class EndedTasks {
     return first;
   }
 
+  /**
+   * Returns the earliest known page that begins at most {@code maxTasks} tasks before {@code page}.
+   */
+  public int pageBefore(int page, int maxTasks) {
+    int first = Math.min(page, number);
+    for (int left = maxTasks;
+        full.containsKey(first - 1) && full.get(first - 1).tasks() <= left;
+        first--) {
+      left -= full.get(first - 1).tasks();
+    }
+    return first;
+  }
+
   public int firstKept() {
     return firstKept;
   }
@@ -279,7 +292,7 @@ public final class EndedTasks {
   public void restore(int page, long end, long bytes, Bytes ids) {
     restoreIds(page, ids);
     int current = number;
-    keep(page, end, bytes);
+    keep(page, end, bytes, ids);
     number = current;
   }
 

@@ -22,6 +22,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -350,6 +351,21 @@ class DeskTest {
     assertEquals(Reason.GONE, refusal());
     desk.pass(DeskFixture.SETTINGS.retentionMillis());
     desk.submit("t");
+    assertInstanceOf(Taken.class, desk.answers.get(0));
+  }
+
+  @Test
+  void forgetsTheOldestIdsEarlyIfVeryManyTasksWereDropped() {
+    TaskContent content = TaskContent.of(DeskFixture.spec(0, 0, Long.MAX_VALUE), Bytes.EMPTY);
+    TaskRecord.End end = new TaskRecord.End(TaskRecord.Status.CANCELLED, Bytes.EMPTY, 0, desk.now);
+    for (int i = 0; i < Desk.MAX_DROPPED_IDS + 50_000; i++) {
+      desk.state.submit("t" + i, content, Optional.empty());
+      desk.state.end("t" + i, 0, end);
+    }
+    desk.pass(1);
+    desk.submit("t50000");
+    assertEquals(Reason.GONE, refusal());
+    desk.submit("t0");
     assertInstanceOf(Taken.class, desk.answers.get(0));
   }
 
