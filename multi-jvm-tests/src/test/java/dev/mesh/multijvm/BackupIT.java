@@ -55,7 +55,11 @@ class BackupIT {
     join(old.tasks().enqueue(Task.of("later").id("waiting").payload("kept")));
     JsonNode first = backUp(cluster);
     join(old.decisions().propose(Proposal.of("only in the log").id("decision")));
+    Path interrupted = Files.createDirectory(folder.resolve("backups/.unfinished-1"));
     JsonNode second = backUp(cluster);
+    assertFalse(Files.exists(interrupted));
+    long oldLockToken = lockToken(old);
+    long oldTaskToken = taskToken(old);
     join(old.memory("n0").put("late", noise));
     IntStream.range(0, 4).forEach(cluster::kill);
     assertTrue(
@@ -87,6 +91,8 @@ class BackupIT {
                       Bytes.wrap(noise),
                       join(mesh.memory("n" + i).get("key")).orElseThrow().value()));
       assertEquals(Optional.empty(), join(mesh.memory("n0").get("late")));
+      assertTrue(lockToken(mesh) > oldLockToken, "tokens of locks still grow");
+      assertTrue(taskToken(mesh) > oldTaskToken, "tokens of tasks still grow");
       assertEquals("only in the log", join(mesh.decisions().get("decision")).motion().body());
       mesh.tasks().handle("later", task -> CompletableFuture.completedStage(task.payload()));
       assertEquals(
@@ -94,6 +100,15 @@ class BackupIT {
           join(mesh.tasks().await("waiting", TestPeer.TIMEOUT)).result());
     }
     refusesADamagedBackup();
+  }
+
+  private static long lockToken(Mesh mesh) {
+    return join(mesh.lock("report").acquire(TestPeer.TIMEOUT)).token();
+  }
+
+  private static long taskToken(Mesh mesh) {
+    join(mesh.tasks().submit(Task.of("echo").id("fenced")));
+    return join(mesh.tasks().get("fenced")).token();
   }
 
   private void refusesADamagedBackup() throws IOException {

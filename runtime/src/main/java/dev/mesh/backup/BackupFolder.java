@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
  */
 public record BackupFolder(Path root) {
   private static final String MANIFEST = "backup.json";
+  private static final String UNFINISHED = ".unfinished-";
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
@@ -44,7 +46,8 @@ public record BackupFolder(Path root) {
   public Saved save(Manifest manifest, Download download) throws IOException {
     Path target = Files.createDirectories(root).resolve(NAME.format(Instant.now()));
     Optional<Path> previous = latest();
-    Path draft = Files.createTempDirectory(root, ".unfinished-"); // only its owner can read it
+    deleteUnfinished();
+    Path draft = Files.createTempDirectory(root, UNFINISHED); // only its owner can read it
     try {
       long copiedBytes = 0;
       for (StoreFile file : manifest.files()) {
@@ -74,6 +77,19 @@ public record BackupFolder(Path root) {
           manifest.files().stream().mapToLong(StoreFile::bytes).sum() - copiedBytes);
     } finally {
       FileTrees.delete(draft);
+    }
+  }
+
+  /**
+   * Deletes the remains of interrupted backups. Each draft is renamed first, so that a backup that
+   * is still running fails and cannot publish half a folder.
+   */
+  private void deleteUnfinished() throws IOException {
+    try (Stream<Path> all = Files.list(root)) {
+      for (Path draft :
+          all.filter(it -> it.getFileName().toString().startsWith(UNFINISHED)).toList()) {
+        FileTrees.delete(Files.move(draft, root.resolve(UNFINISHED + UUID.randomUUID())));
+      }
     }
   }
 

@@ -1,20 +1,30 @@
 package dev.mesh.backup;
 
+import dev.mesh.groups.calls.CommandBatch;
+import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.InitialDirectory;
 import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.FoundingSet;
+import dev.mesh.protocols.locks.LockCommand;
 import dev.mesh.protocols.raft.log.Membership;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Turns a backup into the data folder of a new mesh's only founder. The peer and the mesh get new
@@ -41,15 +51,40 @@ public final class Restore {
         PeerMetadata metadata = PeerMetadata.in(store);
         founder = metadata.self(peerName);
         metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
-        metadata.save(directory(manifest, founder));
+        Directory directory = directory(manifest, founder);
+        metadata.save(directory);
+        Map<GroupId, Bytes> pending = new HashMap<>(tokenRaises(directory));
         BackupFolder.forEachGroup(
-            backup, manifest, (group, copy) -> copy.restoreTo(store, founder));
+            backup,
+            manifest,
+            (group, copy) ->
+                copy.restoreTo(
+                    store,
+                    founder,
+                    Optional.ofNullable(pending.remove(new GroupId(group.number())))));
+        pending.forEach((group, commands) -> GroupCopy.create(store, founder, group, commands));
       }
       FileTrees.publish(draft.resolve(Store.FILES), dataFolder.resolve(Store.FILES));
       return founder;
     } finally {
       FileTrees.delete(draft);
     }
+  }
+
+  /**
+   * Returns the commands that raise the fencing tokens of tasks and locks above all tokens of the
+   * old mesh. The backup does not know the last of those, so tokens continue at the present time in
+   * microseconds: no mesh issues a million tokens a second.
+   */
+  private static Map<GroupId, Bytes> tokenRaises(Directory directory) {
+    long nowMillis = System.currentTimeMillis();
+    long floor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
+    LedgerEntry tasks = new LedgerEntry(nowMillis, 0);
+    tasks.raiseTokens(floor);
+    return Map.of(
+        directory.ledger(), CommandBatch.join(List.of(tasks.toBytes())),
+        directory.groupNamed(LockService.GROUP).orElseThrow(),
+            CommandBatch.join(List.of(new LockCommand.RaiseTokens(floor).toBytes())));
   }
 
   private static Directory directory(Manifest manifest, PeerId founder) {
@@ -59,6 +94,12 @@ public final class Restore {
       groups.put(
           new GroupId(group.number()),
           new Directory.GroupEntry(group.name(), Membership.of(List.of(founder)), 0));
+    }
+    if (manifest.groups().stream().noneMatch(it -> it.name().equals(LockService.GROUP))) {
+      // The old mesh may have granted its first lock after the backup.
+      groups.put(
+          new GroupId(groups.lastKey().value() + 1),
+          new Directory.GroupEntry(LockService.GROUP, Membership.of(List.of(founder)), 0));
     }
     return new Directory(initial.version(), initial.slicedGroups(), initial.peers(), groups);
   }

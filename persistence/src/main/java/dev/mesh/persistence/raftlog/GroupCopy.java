@@ -63,8 +63,26 @@ public final class GroupCopy {
     return stateIndex + entries.size();
   }
 
-  /** Writes the group into the store of {@code founder}, the only peer of a new mesh. Blocks. */
-  public void restoreTo(Store target, PeerId founder) {
+  /**
+   * Writes the group into the store of {@code founder}, the only peer of a new mesh. Blocks.
+   *
+   * @param firstCommands the payload of an entry that the new mesh applies before any of its own
+   */
+  public void restoreTo(Store target, PeerId founder, Optional<Bytes> firstCommands) {
+    List<Entry> log = new ArrayList<>(entries.stream().map(GroupCopy::withoutOldMembers).toList());
+    firstCommands.ifPresent(it -> log.add(new Entry(index() + 1, TERM, EntryType.COMMANDS, it)));
+    StoredState.copy(source, group, target);
+    writeReplica(target, founder, group, stateIndex, log);
+  }
+
+  /** Writes a group that the backup does not have, like {@link #restoreTo}. */
+  public static void create(Store target, PeerId founder, GroupId group, Bytes firstCommands) {
+    writeReplica(
+        target, founder, group, 0, List.of(new Entry(1, TERM, EntryType.COMMANDS, firstCommands)));
+  }
+
+  private static void writeReplica(
+      Store target, PeerId founder, GroupId group, long stateIndex, List<Entry> entries) {
     List<LogRecord> records = new ArrayList<>();
     records.add(new LogRecord.TermAndVote(new HardState(TERM, Optional.empty())));
     if (stateIndex > 0) {
@@ -73,13 +91,11 @@ public final class GroupCopy {
               new SnapshotMark(stateIndex, TERM, Membership.of(List.of(founder)))));
     }
     if (!entries.isEmpty()) {
-      records.add(
-          new LogRecord.Appended(entries.stream().map(GroupCopy::withoutOldMembers).toList()));
+      records.add(new LogRecord.Appended(entries));
     }
     RaftLogStore logs = new RaftLogStore(target, MeshId.of(List.of(founder)));
     logs.open(group, none -> {})
         .append(1, records, failure -> {}); // after a failure, the next write throws
-    StoredState.copy(source, group, target);
     new HeldReplicas(target, logs).add(group, Membership.of(List.of(founder)));
   }
 

@@ -71,6 +71,17 @@ public sealed interface LockCommand {
    */
   record Release(String session, String lock, long token) implements LockCommand {}
 
+  /**
+   * Makes all later fencing tokens higher than {@code floor}, after a restore. Belongs to no
+   * session.
+   */
+  record RaiseTokens(long floor) implements LockCommand {
+    @Override
+    public String session() {
+      return "";
+    }
+  }
+
   int OPEN = 1;
   int RENEW = 2;
   int CLOSE = 3;
@@ -79,6 +90,7 @@ public sealed interface LockCommand {
   int STOP_WAITING = 6;
   int CANCEL = 7;
   int RELEASE = 8;
+  int RAISE_TOKENS = 9;
 
   default Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(128);
@@ -100,6 +112,8 @@ public sealed interface LockCommand {
       out.u8(CANCEL).text(it.session).text(it.lock).i64(it.request);
     } else if (this instanceof Release it) {
       out.u8(RELEASE).text(it.session).text(it.lock).i64(it.token);
+    } else if (this instanceof RaiseTokens it) {
+      out.u8(RAISE_TOKENS).i64(it.floor);
     }
     return out.done();
   }
@@ -129,6 +143,7 @@ public sealed interface LockCommand {
       case STOP_WAITING -> new StopWaiting(in.text(), in.text(), in.i64(), in.u8() == 1);
       case CANCEL -> new Cancel(in.text(), in.text(), in.i64());
       case RELEASE -> new Release(in.text(), in.text(), in.i64());
+      case RAISE_TOKENS -> new RaiseTokens(in.i64());
       default -> throw new MalformedException("a lock command has the unknown kind " + kind);
     };
   }

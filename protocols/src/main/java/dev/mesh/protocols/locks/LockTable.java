@@ -75,6 +75,9 @@ public final class LockTable {
   public LockAnswer apply(LockCommand command) {
     if (command instanceof LockCommand.Open it) {
       return open(it);
+    } else if (command instanceof LockCommand.RaiseTokens it) {
+      lastToken = Math.max(lastToken, it.floor());
+      return LockAnswer.DONE;
     }
     Session session = sessions.get(command.session());
     if (session == null) {

@@ -69,7 +69,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     Console.of(spec)
         .report(
-            "mesh: fencing tokens and versions from after the backup will repeat, and access tokens revoked since then are valid again");
+            "mesh: versions of the shared memory from after the backup will repeat, and access tokens revoked since then are valid again");
     return ExitCode.DONE;
   }
 }

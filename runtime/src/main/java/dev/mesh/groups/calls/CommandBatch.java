@@ -23,7 +23,7 @@ public final class CommandBatch {
     return LENGTH + length;
   }
 
-  static Bytes join(List<Bytes> commands) {
+  public static Bytes join(List<Bytes> commands) {
     int size = HEADER;
     for (Bytes command : commands) {
       size += sizeOf(command.length());

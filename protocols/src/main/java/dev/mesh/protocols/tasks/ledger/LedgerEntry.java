@@ -32,6 +32,7 @@ public final class LedgerEntry {
   private static final int STEP = 10;
   private static final int SUSPEND = 11;
   private static final int SIGNAL = 12;
+  private static final int RAISE_TOKENS = 13;
 
   /** The approximate size of a change without its texts and payloads. */
   private static final int CHANGE_BYTES = 64;
@@ -91,6 +92,9 @@ public final class LedgerEntry {
 
     /** Pauses or resumes a kind. */
     Verdict pause(String kind, boolean paused);
+
+    /** Makes all later fencing tokens higher than {@code floor}, after a restore. */
+    Verdict raiseTokens(long floor);
   }
 
   /** The outcome of a change. The order is part of the binary form. */
@@ -202,6 +206,10 @@ public final class LedgerEntry {
     begin(PAUSE, kind, 0).u8(paused ? 1 : 0);
   }
 
+  public void raiseTokens(long floor) {
+    begin(RAISE_TOKENS, "", 0).i64(floor);
+  }
+
   private BinaryWriter begin(int code, String id, int more) {
     changes++;
     bytes += CHANGE_BYTES + id.length() + more;
@@ -266,6 +274,7 @@ public final class LedgerEntry {
       case FORGET -> to.forget(in.i32(), in.i32());
       case END_PAGE -> to.endPage(in.i32());
       case PAUSE -> to.pause(id, in.u8() == 1);
+      case RAISE_TOKENS -> to.raiseTokens(in.i64());
       default ->
           throw new IllegalStateException(
               "a log entry of the ledger has the unknown change "

@@ -264,6 +264,12 @@ public final class LedgerState implements LedgerEntry.Changes {
     return Verdict.DONE;
   }
 
+  @Override
+  public Verdict raiseTokens(long floor) {
+    token = Math.max(token, floor);
+    return Verdict.DONE;
+  }
+
   private void put(TaskRecord task) {
     TaskRecord before = open.put(task.id(), task);
     heapBytes += task.bytes() - (before == null ? 0 : before.bytes());
