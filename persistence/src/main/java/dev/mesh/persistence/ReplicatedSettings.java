@@ -45,7 +45,7 @@ public record ReplicatedSettings(int groups, int maxCommandBytes, Duration retry
         .bytes("max-snapshot", KIB, 1024L * MIB);
   }
 
-  /** Returns the longest pause of a live query, from the plugin's section. */
+  /** Reads the longest time that a live query waits before it looks for new events. */
   public static Duration refreshInterval(Config plugin) {
     return CheckedConfig.of(plugin, SECTION + ".query")
         .duration("refresh-interval", Duration.ofMillis(20), Duration.ofMinutes(1));

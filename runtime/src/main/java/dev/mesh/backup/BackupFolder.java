@@ -10,9 +10,11 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -20,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -44,9 +45,21 @@ public record BackupFolder(Path root) {
 
   /** Downloads and checks a backup. The subfolder appears only when the whole backup is on disk. */
   public Saved save(Manifest manifest, Download download) throws IOException {
-    Path target = Files.createDirectories(root).resolve(NAME.format(Instant.now()));
+    Path lock = Files.createDirectories(root).resolve(".lock");
+    try (FileChannel file =
+        FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      if (file.tryLock() == null) {
+        throw new IOException(
+            "another backup is writing to %s; wait until it has ended".formatted(root));
+      }
+      deleteUnfinished();
+      return write(manifest, download);
+    }
+  }
+
+  private Saved write(Manifest manifest, Download download) throws IOException {
+    Path target = root.resolve(NAME.format(Instant.now()));
     Optional<Path> previous = latest();
-    deleteUnfinished();
     Path draft = Files.createTempDirectory(root, UNFINISHED); // only its owner can read it
     try {
       long copiedBytes = 0;
@@ -80,15 +93,12 @@ public record BackupFolder(Path root) {
     }
   }
 
-  /**
-   * Deletes the remains of interrupted backups. Each draft is renamed first, so that a backup that
-   * is still running fails and cannot publish half a folder.
-   */
+  /** Deletes the remains of interrupted backups. */
   private void deleteUnfinished() throws IOException {
     try (Stream<Path> all = Files.list(root)) {
       for (Path draft :
           all.filter(it -> it.getFileName().toString().startsWith(UNFINISHED)).toList()) {
-        FileTrees.delete(Files.move(draft, root.resolve(UNFINISHED + UUID.randomUUID())));
+        FileTrees.delete(draft);
       }
     }
   }

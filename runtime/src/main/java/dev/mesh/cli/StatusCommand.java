@@ -62,7 +62,7 @@ final class StatusCommand implements Callable<Integer> {
       try {
         report(client, console);
       } catch (ClientException e) {
-        if (ExitCode.of(e) != ExitCode.NO_QUORUM) {
+        if (ExitCode.of(e) != ExitCode.NO_QUORUM && ExitCode.of(e) != ExitCode.TIMED_OUT) {
           throw e;
         }
         beginReport(console);

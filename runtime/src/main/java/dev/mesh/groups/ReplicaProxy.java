@@ -24,10 +24,11 @@ public final class ReplicaProxy {
 
   ReplicaProxy() {}
 
-  /** Starts the actor below the guardian of this peer. */
+  /** Starts the actor and a {@link StatusCollector} below the guardian of this peer. */
   public static ReplicaProxy open(ActorContext<?> guardian) {
     ReplicaProxy proxy = new ReplicaProxy();
     guardian.spawn(proxy.behavior(), PeerActor.REPLICAS.path(), ReplicaStreams.loop());
+    guardian.spawn(StatusCollector.create(proxy), PeerActor.STATUSES.path(), ReplicaStreams.loop());
     return proxy;
   }
 

@@ -4,7 +4,7 @@ import dev.mesh.protocols.PeerId;
 import java.util.Set;
 
 /**
- * A peer's own report of the peers that it does not hear, and whether it may write.
+ * A report in which a peer says which peers it does not hear, and whether it accepts writes.
  *
  * @param life the {@link Incarnation#life} of the reporting peer
  * @param number the sequence number of the report within that life; the latest report wins

@@ -7,7 +7,7 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
   public RaftSettings {
     if (reads.fromLease() && reads.leaseMarginMillis() >= timing.electionTimeoutMinMillis()) {
       throw new IllegalArgumentException(
-          "the lease margin of %d ms leaves nothing of the minimum election timeout, %d ms; a tenth of the timeout is usual"
+          "the lease margin of %d ms must be less than the minimum election timeout of %d ms; a tenth of the timeout is usual"
               .formatted(reads.leaseMarginMillis(), timing.electionTimeoutMinMillis()));
     }
   }
@@ -113,8 +113,8 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    *     refused
    * @param fromLease whether a leader may answer reads without new heartbeats if it has just heard
    *     from a majority (thesis §6.4.1). Such reads are linearizable only while no two clocks of
-   *     the group drift apart by more than the margin within an election timeout. All members must
-   *     have the same value
+   *     the group drift apart by more than the margin within an election timeout. {@code fromLease}
+   *     must be the same at all members
    * @param leaseMarginMillis how much shorter a lease is than the minimum election timeout
    */
   public record Reads(int maxPending, boolean fromLease, long leaseMarginMillis) {

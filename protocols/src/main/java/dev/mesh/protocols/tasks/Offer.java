@@ -70,6 +70,16 @@ final class Offer {
     update(bid.kinds(), bid.capabilities(), bid.slots() > 0, bid.resources());
   }
 
+  /**
+   * Records that all slots have been busy with the same runs for this long. Long runs count before
+   * they end.
+   */
+  void slotsBusyFor(long millis) {
+    if (millis >= LONG_MILLIS) {
+      usualMillis = Math.max(usualMillis, LONG_MILLIS);
+    }
+  }
+
   /** Stops offering slots. */
   void close() {
     update(bid.kinds(), bid.capabilities(), false, bid.resources());

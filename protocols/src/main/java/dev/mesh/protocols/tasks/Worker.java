@@ -106,6 +106,7 @@ public final class Worker {
 
   private final Set<AwardId> running = new HashSet<>();
   private long bytes;
+  private long latestStartAt;
   private boolean stopping;
 
   /** The number of awards that the leader has sent, according to its latest orders. */
@@ -120,7 +121,7 @@ public final class Worker {
   private List<Returned> newReturned = new ArrayList<>();
   private boolean hasNewLoad;
 
-  /** The number of tasks that were given back because another peer was free. */
+  /** The number of tasks that were given back before they started. */
   private long moved;
 
   /**
@@ -231,7 +232,7 @@ public final class Worker {
       remove(item);
       held--;
       moved++;
-      refuse(item.award, "another peer is free");
+      refuse(item.award, "the peer's slots were busy");
     }
   }
 
@@ -269,6 +270,7 @@ public final class Worker {
   /** Records that a handler has started. */
   public void started(AwardId run, long now) {
     running.add(run);
+    latestStartAt = now;
     find(run)
         .ifPresent(
             item -> {
@@ -348,6 +350,9 @@ public final class Worker {
    * about ten times a second while the worker is not idle, and now and then otherwise.
    */
   public void tick(long now) {
+    if (running.size() >= offer.slots()) {
+      offer.slotsBusyFor(now - latestStartAt);
+    }
     offer.refresh(now);
     hasNewLoad = reportedHeld != held;
     for (Item item : items.values()) {

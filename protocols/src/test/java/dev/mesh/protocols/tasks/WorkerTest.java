@@ -291,4 +291,12 @@ class WorkerTest {
     run("long", Outcome.SUCCESS, 1_000);
     assertEquals(0, bidAt(200).queue());
   }
+
+  @Test
+  void withdrawsItsQueueWhileLongRunsTakeAllSlots() {
+    order(award("endless", 1));
+    start("endless", 1);
+    assertEquals(1, bidAt(50).queue());
+    assertEquals(0, bidAt(200).queue());
+  }
 }

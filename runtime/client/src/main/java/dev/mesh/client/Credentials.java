@@ -7,7 +7,8 @@ import javax.net.ssl.SSLContext;
 /**
  * A client's token and TLS context.
  *
- * @param tls trusts the mesh's CA, and may hold a peer's certificate; empty to trust the JDK's CAs
+ * @param tls the TLS context, which trusts the mesh's CA and may present a peer's certificate. If
+ *     it is empty, the client trusts the JDK's CAs
  */
 public record Credentials(Optional<String> token, Optional<SSLContext> tls) {
   public static final Credentials NONE = new Credentials(Optional.empty(), Optional.empty());

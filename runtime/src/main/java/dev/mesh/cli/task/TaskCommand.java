@@ -6,6 +6,7 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import java.time.Duration;
@@ -51,7 +52,11 @@ public final class TaskCommand implements Callable<Integer> {
     MeshClient client = mesh.client();
     ObjectNode task = (ObjectNode) client.get(path);
     if (!why && TaskText.status(task).equals("running")) {
-      task.set("output", client.get(path + "/handler").path("output"));
+      try {
+        task.set("output", client.get(path + "/handler").path("output"));
+      } catch (ClientException e) {
+        mesh.console().report("mesh: the task's output is not available: " + e.getMessage());
+      }
     }
     if (why) {
       mesh.print(task, TaskText.explain(task));

@@ -12,11 +12,13 @@ public enum PeerActor {
   DIRECTORY("directory"),
   /** Receives the calls for all groups. */
   REPLICAS("replicas"),
+  /** Collects the statuses of the peer's replicas. */
+  STATUSES("statuses"),
   /** Answers with the address of this peer's streams between replicas. */
   LINKS("links"),
   /** Serves this peer's part of a backup. */
   CHECKPOINTS("checkpoints"),
-  /** Answers {@code mesh doctor}, and returns the stack traces of task handlers. */
+  /** Answers {@code mesh doctor}, and returns the state of running handlers. */
   INSPECTION("inspection"),
   /** Reports the health of this peer. */
   CONDITION("condition");

@@ -16,11 +16,9 @@ import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -85,11 +83,12 @@ final class ExecKind implements TaskHandler {
     Process process = start(command);
     try {
       process.getOutputStream().close();
-      AtomicReference<String> latest = new AtomicReference<>("");
+      LatestLine latest = new LatestLine();
       Consumer<String> print = context::print;
-      CompletableFuture<Output> stdout = read(process.getInputStream(), print.andThen(latest::set));
+      CompletableFuture<Output> stdout =
+          read(process.getInputStream(), print.andThen(latest::append));
       CompletableFuture<Output> stderr = read(process.getErrorStream(), print);
-      if (!awaitExit(process, () -> lastLine(latest.getAndSet("")).ifPresent(context::progress))) {
+      if (!awaitExit(process, () -> latest.takeIfNew().ifPresent(context::progress))) {
         throw new PermanentFailure(
             "'%s' was killed after %s; divide the work, or raise mesh.tasks.exec.timeout"
                 .formatted(command.get(0), settings.timeout()));
@@ -205,10 +204,6 @@ final class ExecKind implements TaskHandler {
       truncated = true; // the process was killed
     }
     return new Output(kept.toString(), truncated);
-  }
-
-  private static Optional<String> lastLine(String text) {
-    return text.stripTrailing().lines().reduce((earlier, later) -> later);
   }
 
   private record Output(String text, boolean truncated) {

@@ -43,7 +43,7 @@ class RunningTaskTest {
 
   @Test
   void showsWhatACommandPrintedBeforeItFellSilent() {
-    startScript("quiet", "echo first; echo oops >&2; echo second");
+    startScript("quiet", "echo first; echo oops >&2; printf sec; sleep 0.1; echo ond");
     for (String text : List.of("progress  second", "first", "oops")) {
       awaitText("task quiet", text);
     }

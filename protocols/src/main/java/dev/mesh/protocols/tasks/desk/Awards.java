@@ -87,7 +87,7 @@ final class Awards {
 
   /**
    * Records that a worker holds a task. Stops the worker's run if the task has moved to another
-   * worker. Asks for the task back if it has not started and another peer could start it at once.
+   * worker. May ask for the task back if it has not started, see {@link TaskQueue#shouldRecall}.
    */
   void onRunning(WorkerAccount worker, Running running, long now) {
     boolean valid =
@@ -96,7 +96,7 @@ final class Awards {
       lastReports.put(
           running.id(),
           new LastReport(running.token(), running.startedAt(), running.progress(), now, 0));
-      if (running.startedAt() == 0 && queue.canStartElsewhere(running.id(), worker)) {
+      if (running.startedAt() == 0 && queue.shouldRecall(running.id(), worker)) {
         worker.recall(running.id(), running.token());
       }
     } else {

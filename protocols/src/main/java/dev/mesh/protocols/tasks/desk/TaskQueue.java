@@ -150,9 +150,13 @@ final class TaskQueue {
     return mayStart ? waiting.choose(id, spec.requirement()) : Optional.empty();
   }
 
-  /** Returns whether a worker other than {@code holder} could start a task at once. */
-  boolean canStartElsewhere(String id, WorkerAccount holder) {
-    return !pinned.contains(id) && waiting.canStartElsewhere(id, requirement(id), holder);
+  /**
+   * Returns whether a task that has not started should leave its worker: another worker could start
+   * it at once, or its worker is overbooked.
+   */
+  boolean shouldRecall(String id, WorkerAccount holder) {
+    return !pinned.contains(id)
+        && (holder.isOverbooked() || waiting.canStartElsewhere(id, requirement(id), holder));
   }
 
   /** Awards tasks to workers that have room. */

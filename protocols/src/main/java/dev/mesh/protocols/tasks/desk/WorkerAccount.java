@@ -141,6 +141,14 @@ final class WorkerAccount implements Bidder {
     return load() < bid.slots();
   }
 
+  /**
+   * Returns whether many tasks wait at a worker that no longer offers a queue. That happens when
+   * long tasks follow short ones. The tasks belong in the ledger's queue, where priorities count.
+   */
+  boolean isOverbooked() {
+    return bid.queue() == 0 && held > 2 * bid.slots();
+  }
+
   // ---- as a bidder
 
   private long load() {

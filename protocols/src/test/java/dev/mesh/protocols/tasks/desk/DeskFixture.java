@@ -211,9 +211,13 @@ final class DeskFixture {
   }
 
   void runs(WorkerId worker, AwardedTask award, boolean started) {
+    runs(worker, award, started, 1);
+  }
+
+  void runs(WorkerId worker, AwardedTask award, boolean started, int held) {
     Running running =
         new Running(award.id(), award.token(), started ? now : 0, Optional.of("half way"));
-    report(worker, Optional.empty(), 1, List.of(), List.of(running));
+    report(worker, Optional.empty(), held, List.of(), List.of(running));
   }
 
   private void report(

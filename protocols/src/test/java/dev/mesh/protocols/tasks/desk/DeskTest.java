@@ -283,6 +283,17 @@ class DeskTest {
   }
 
   @Test
+  void recallsATaskFromAnOverbookedPeerAlthoughNoPeerIsFree() {
+    desk.offer(A, 1);
+    desk.submit("t");
+    AwardedTask award = desk.award(A);
+    desk.runs(A, award, false, 2);
+    assertTrue(desk.orders.isEmpty());
+    desk.runs(A, award, false, 3);
+    assertEquals("t", desk.orders.get(A.peer()).recalled().get(0).id());
+  }
+
+  @Test
   void aNewLeaderAwardsWaitingTasksAndAcceptsRunningOnes() {
     desk.offer(A, 1);
     desk.submit("runs");
