@@ -37,8 +37,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
  * The mesh as an application uses it: a Pekko extension. {@code Mesh.get(system)} makes the actor
- * system a peer. {@link MeshSettings} has the settings. Thread-safe; nothing here blocks, except
- * that the first call opens the peer's store.
+ * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only the first call of {@link #get} blocks, because it opens the peer's store.
  *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on.
@@ -98,7 +97,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the tasks of the mesh: submit them, ask for their state, and register handlers.
+   * Returns the API for submitting tasks, querying their state, and registering handlers.
    *
    * @throws IllegalStateException if this peer is not a member of its mesh yet: wait for {@link
    *     #ready}
@@ -116,7 +115,7 @@ public final class Mesh implements Extension, LockFactory {
   /**
    * Returns the schedules, which run tasks at set times.
    *
-   * @throws IllegalStateException like {@link #tasks}
+   * @throws IllegalStateException if this peer is not a member of its mesh yet
    */
   public Schedules schedules() {
     return new Schedules(tasks(), memory(Schedules.NAMESPACE));
@@ -133,7 +132,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns a lock under this peer's own session. The lock is not re-entrant: each request competes
+   * Returns a lock that is acquired under this peer's own {@link #session}. The lock is not re-entrant: each request competes
    * with all other requests, including those from this peer. For a re-entrant lock, use a {@link
    * Session}.
    */
@@ -176,12 +175,12 @@ public final class Mesh implements Extension, LockFactory {
     return peer.locks().openKept(owner, timeout).thenApply(session -> session);
   }
 
-  /** Returns the decisions of the mesh: propose, vote, and act on the outcome. */
+  /** Returns the API for proposing decisions, voting on them, and acting on their outcomes. */
   public Decisions decisions() {
     return peer.decisions();
   }
 
-  /** Returns the sessions and locks of programs outside the mesh. */
+  /** Returns the API through which programs outside the mesh use sessions and locks. */
   public Locks locks() {
     return peer.locks();
   }
@@ -200,7 +199,7 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns small values that gossip spreads to all peers. Until this peer is a member of its mesh,
+   * Returns the API for spreading small values to all peers by gossip. Until this peer is a member of its mesh,
    * it receives nothing and refuses to publish.
    */
   public MeshGossip gossip() {
@@ -208,8 +207,8 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns mean, sum, count, minimum and maximum of a value over all peers, as gossip last
-   * computed them; empty until then. The mesh itself provides {@code load}: the number of tasks
+   * Returns the mean, sum, count, minimum and maximum of a value over all peers, as gossip last
+   * computed them; empty before the first result. The mesh itself provides {@code load}: the number of tasks
    * that run or wait at a peer, divided by the number that can run there at once. Applications add
    * values with {@link MeshGossip#contribute}.
    */
@@ -219,8 +218,7 @@ public final class Mesh implements Extension, LockFactory {
 
   /**
    * Joins a group that replicates the application's own state machine. The first call in the mesh
-   * creates the group. The mesh chooses the peers that hold replicas, so every peer must call this
-   * each time it starts. The stage completes when the group answers, which requires that a majority
+   * creates the group. The mesh chooses the peers that hold replicas, so every peer must call this method at every start. The stage completes when the group answers, which requires that a majority
    * of the chosen peers have called this method. The stage fails after {@code
    * mesh.replication.group-timeout}.
    *
@@ -261,15 +259,14 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the latest events that this peer has noticed, such as suspected or failed peers and new
-   * leaders, and lets listeners subscribe to the next ones.
+   * Returns the log of the latest events that this peer has noticed, such as peer failures and leader changes. Listeners can subscribe to future events.
    */
   public MeshEvents events() {
     return peer.events();
   }
 
   /**
-   * Takes this peer out of the mesh for good: other peers copy its replicas, then this peer is
+   * Takes this peer out of the mesh permanently: other peers copy its replicas, then this peer is
    * removed from the registry. The stage completes with an empty value when the peer has left, or
    * with the reason why the peer cannot leave. Stop the peer afterwards. If it starts again on the
    * same folder, it joins as a new member.
@@ -288,7 +285,7 @@ public final class Mesh implements Extension, LockFactory {
 
   /**
    * Completes, with the reason, when this actor system can never be a member of the mesh again.
-   * Terminate it, and start another one on the same folder.
+   * Terminate the actor system, and start a new one on the same data folder.
    *
    * <p>With {@code mesh.manage-cluster = on}, this happens when a removed peer reaches a majority
    * again; until then the peer serves stale reads. With {@code off}, it happens when the cluster
@@ -300,7 +297,7 @@ public final class Mesh implements Extension, LockFactory {
         lifecycle.systemObsolete(), (why, uncertain) -> new IllegalStateException(why));
   }
 
-  /** Completes, with the cause, when only a new process can help, as after a storage failure. */
+  /** Completes, with the cause, when this peer has failed and its process must be restarted, for example after a storage failure. */
   public CompletionStage<Throwable> failed() {
     return calls.follow(lifecycle.failed(), (why, uncertain) -> new IllegalStateException(why));
   }

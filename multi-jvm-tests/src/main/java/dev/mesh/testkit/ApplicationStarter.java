@@ -45,7 +45,7 @@ public final class ApplicationStarter extends AbstractExtensionId<ApplicationSta
                 .thenAcceptAsync(
                     ApplicationStarter::start,
                     system.dispatchers().lookup(DispatcherSelector.blocking()));
-    Cluster.get(classic).registerOnMemberUp(start); // by then, the node has started its peer
+    Cluster.get(classic).registerOnMemberUp(start); // the peer starts before the member is up
     return this;
   }
 

@@ -84,7 +84,7 @@ public final class ChildJvm implements AutoCloseable {
   }
 
   /**
-   * Starts the main class of a test in another environment.
+   * Runs the main class of a test in a new JVM, with the class path of the tests.
    *
    * @param commandPrefix as for {@link #start}
    * @param test the name of the test, which is also the folder of the log
@@ -134,7 +134,7 @@ public final class ChildJvm implements AutoCloseable {
   /**
    * Waits for the end of the JVM, and returns its exit code.
    *
-   * @throws AssertionError with the end of the log, if the JVM still runs after {@code timeout}
+   * @throws AssertionError if the JVM still runs after {@code timeout}; the message includes the end of the log
    */
   public int awaitExit(Duration timeout) {
     try {

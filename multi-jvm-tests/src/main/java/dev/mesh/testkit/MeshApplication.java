@@ -7,7 +7,7 @@ import dev.mesh.Mesh;
 public interface MeshApplication {
   /**
    * Starts the application at a peer that is ready. Called again whenever the peer gets a new actor
-   * system, as after a restart or a partition. It may block.
+   * system, for example after a restart or a partition. It may block.
    */
   void start(Mesh mesh) throws Exception;
 }

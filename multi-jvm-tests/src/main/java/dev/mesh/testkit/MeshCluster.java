@@ -138,7 +138,7 @@ public final class MeshCluster {
   }
 
   /**
-   * Returns the Java API of a peer in this JVM. Ask again after a fault, because the peer may have
+   * Returns the Java API of a peer in this JVM. Call this method again after a fault, because the peer may have
    * replaced its actor system.
    */
   public Mesh mesh(int index) {
@@ -188,7 +188,7 @@ public final class MeshCluster {
   }
 
   /**
-   * Waits until all peers take writes, except those that {@link #kill} or {@link #freeze} has
+   * Waits until all peers accept writes, except the peers that {@link #kill} or {@link #freeze} has
    * stopped.
    */
   public void awaitHealthy() {

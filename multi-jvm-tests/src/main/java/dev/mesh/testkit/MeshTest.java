@@ -25,7 +25,7 @@ public @interface MeshTest {
     PROCESSES,
 
     /**
-     * Each peer is an actor system in the test's JVM. It starts faster and offers {@link
+     * Each peer is an actor system in the test's JVM. Such a peer starts faster than a process and supports {@link
      * MeshCluster#mesh}, but cannot be frozen.
      */
     ONE_JVM
@@ -42,6 +42,6 @@ public @interface MeshTest {
   /** The code that runs at every peer. */
   Class<? extends MeshApplication>[] application() default {};
 
-  /** Further settings of every peer, in HOCON. */
+  /** Additional settings for every peer, in HOCON. */
   String settings() default "";
 }

@@ -6,14 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The log files of the JVMs that tests start: one folder for each test, below the build's output.
+ * The log files of the JVMs that tests start: one folder for each test, in the build's output folder.
  */
 public final class PeerLogs {
   private static final Path ROOT = Path.of("target", "jvm-logs");
 
   private PeerLogs() {}
 
-  /** Returns the path of a JVM's log file, and deletes an old file there. */
+  /** Returns the path of a JVM's log file, and deletes any old file at that path. */
   public static Path of(String test, String jvm) {
     Path log = folderOf(test).resolve(jvm + ".log");
     try {

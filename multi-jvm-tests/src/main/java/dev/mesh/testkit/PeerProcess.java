@@ -63,7 +63,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
             arguments);
   }
 
-  /** Returns the command line that starts {@code mesh} in a script. */
+  /** Returns the command line that a script can use to start {@code mesh}. */
   public static List<String> meshCommand() {
     return ChildJvm.javaCommand(ClassArchive.CLASS_PATH, ClassArchive.OPTIONS, MAIN);
   }
@@ -74,7 +74,7 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
         name, log, List.of(), ClassArchive.CLASS_PATH, ClassArchive.OPTIONS, MAIN, arguments);
   }
 
-  /** Starts an application that embeds the mesh, with its log in the folder of the test. */
+  /** Starts an application that embeds the mesh. The application's output goes to the test's log folder. */
   public static ChildJvm startApplication(
       String test, String name, String mainClass, List<String> arguments) {
     return ChildJvm.start(

@@ -29,7 +29,7 @@ public final class TestClient {
   private static final int PAGE = 500;
   private static final String DATA = "data: ";
 
-  // Shared, because each client has its own threads.
+  // Shared by all instances, because each HttpClient starts its own threads.
   private static final HttpClient HTTP =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
@@ -45,7 +45,7 @@ public final class TestClient {
   /**
    * The answer of a peer.
    *
-   * @param stale whether the peer reached no majority, so that the answer may be out of date
+   * @param stale whether the answer may be out of date, because the peer could not reach a majority
    */
   public record Reply(int status, boolean stale, JsonNode body) {}
 
@@ -94,12 +94,12 @@ public final class TestClient {
     return leaders;
   }
 
-  /** Returns whether the mesh keeps working if one more peer stops, as this peer reports. */
+  /** Returns whether this peer reports that the mesh would keep working if one more peer stopped. */
   public boolean isSafeToStopOne() {
     return get("/v1/status").body().path("safeToStopOne").asBoolean();
   }
 
-  /** Removes a peer from the mesh for good. */
+  /** Removes a peer from the mesh permanently. */
   public void leave(String id) {
     Reply reply =
         reply(
@@ -180,7 +180,7 @@ public final class TestClient {
                 .POST(HttpRequest.BodyPublishers.ofString(json))));
   }
 
-  /** Removes peers that are lost for good, so that the mesh can continue without them. */
+  /** Removes peers that are permanently lost, so that the mesh can continue without them. */
   public Reply forget(List<String> peers) {
     String path = "/v1/peers/" + String.join(",", peers) + "/forget";
     return reply(send(peer.request(path).POST(HttpRequest.BodyPublishers.noBody())));
@@ -191,7 +191,7 @@ public final class TestClient {
     return get("/v1/tasks/" + id);
   }
 
-  /** Waits until all tasks of a group have ended, and returns the numbers of tasks by status. */
+  /** Waits until all tasks of a task group have ended, and returns how many tasks have each status. */
   public JsonNode awaitGroup(String name) {
     JsonNode group;
     do {
@@ -200,7 +200,7 @@ public final class TestClient {
     return group;
   }
 
-  /** Returns a task with its history, as soon as the ledger has a leader. */
+  /** Returns a task with its history. Retries until the request succeeds, because the task ledger may be electing a leader. */
   public JsonNode awaitTask(String id) {
     return awaitAnswer("/v1/tasks/" + id);
   }
@@ -247,7 +247,7 @@ public final class TestClient {
         .body();
   }
 
-  /** Gets an answer in JSON. */
+  /** Sends a GET request, and parses the answer as JSON. */
   public Reply get(String path) {
     return reply(send(peer.request(path).GET()));
   }

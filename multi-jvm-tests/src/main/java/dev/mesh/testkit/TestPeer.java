@@ -19,7 +19,7 @@ public interface TestPeer {
   TestClient client();
 
   /**
-   * Returns the file in which the peer records each run of a handler. It does not exist before the
+   * Returns the file in which the peer records each run of a handler. The file does not exist before the
    * first run.
    */
   Path executionLog();
@@ -41,6 +41,6 @@ public interface TestPeer {
   /** Freezes the peer's process with SIGSTOP. Its connections stay open. */
   void freeze();
 
-  /** Lets a frozen process go on. */
+  /** Resumes a frozen process. */
   void resume();
 }

@@ -48,8 +48,7 @@ public final class CheckedConfig {
 
   /**
    * Refuses keys below {@code section} that no {@code reference.conf} defines, since such keys are
-   * usually misspelt. Accepts all system properties, because programs use them for their own
-   * purposes.
+   * usually misspelt. Keys that come from system properties are always accepted, because programs may define properties for other purposes.
    */
   public static void refuseUnknownKeys(Config root, String section) {
     Set<String> known =
@@ -60,7 +59,7 @@ public final class CheckedConfig {
             .map(Map.Entry::getKey)
             .collect(Collectors.toSet());
     for (Map.Entry<String, ConfigValue> entry : root.getConfig(section).entrySet()) {
-      String key = entry.getKey().replaceAll("\\.\\d+$", ""); // an element of a list
+      String key = entry.getKey().replaceAll("\\.\\d+$", ""); // drops a list index
       String origin = entry.getValue().origin().description();
       if (!known.contains(key)
           && !PEKKO_KEYS.matcher(key).matches()
@@ -123,7 +122,7 @@ public final class CheckedConfig {
   /**
    * Returns a text that matches {@code pattern}.
    *
-   * @param form the pattern in words, for the error
+   * @param form a description of the pattern in plain words, for the error message
    */
   public String text(String key, String pattern, String form) {
     String value = config.getString(key);
@@ -146,7 +145,7 @@ public final class CheckedConfig {
     }
   }
 
-  /** Returns an error about a value, for checks that are not in this class. */
+  /** Creates the exception for an invalid value. Meant for callers that check a value themselves. */
   public ConfigException refusal(String key, Object value, String remedy) {
     return new ConfigException.Generic("%s.%s is %s: %s".formatted(section, key, value, remedy));
   }

@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * its answer arrives, when its time limit expires, or when the actor system ends. After the system
  * has ended, a new call fails at once.
  *
- * <p>The JDK's timer checks the limits every 100 ms, because the actor system's own timers stop
+ * <p>The JDK's timer checks the time limits every 100 ms, because the actor system's own timers stop
  * when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands of
  * calls a second: opening a call takes a lock that few threads share, and starts no timer.
  */
@@ -64,10 +64,10 @@ public final class OpenCalls implements Extension {
   @FunctionalInterface
   public interface Unanswered {
     /**
-     * Returns the failure, which should say whether the outcome is known.
+     * Returns the exception for the call. The exception should say whether the call's outcome is known.
      *
      * @param why the reason for the missing answer, worded as the beginning of a sentence
-     * @param uncertain whether an attempt may have taken effect, or still may
+     * @param uncertain whether an attempt may have taken effect, or may still take effect
      */
     Throwable failure(String why, boolean uncertain);
   }
@@ -78,7 +78,7 @@ public final class OpenCalls implements Extension {
    * have taken effect.
    */
   public abstract static class Call<T> extends CompletableFuture<T> implements Unanswered {
-    // Guarded by the shard's lock. The field shard is null until the call is opened.
+    // Guarded by the shard's lock. The shard is null until the call is opened.
     private Shard shard;
     private Call<?> previous;
     private Call<?> next;
@@ -207,8 +207,7 @@ public final class OpenCalls implements Extension {
     }
 
     /**
-     * Moves the calls whose time is over to {@code late}. Returns whether any other call has a
-     * limit.
+     * Moves the calls that have timed out to {@code late}. Returns whether any remaining call has a time limit.
      */
     synchronized boolean check(List<Call<?>> late) {
       boolean limited = false;
@@ -238,7 +237,7 @@ public final class OpenCalls implements Extension {
   }
 
   /**
-   * Opens a call that ends at most 200 ms after {@code limit}. If the actor system has ended, the
+   * Opens a call with a time limit. Without an answer, the call fails at most 200 ms after {@code limit} has passed. If the actor system has ended, the
    * call has already failed when this method returns.
    */
   public <C extends Call<?>> C open(C call, Duration limit) {
@@ -295,8 +294,8 @@ public final class OpenCalls implements Extension {
     Call<A> call = open(timeout, (why, uncertain) -> new TimeoutException(why));
     if (!call.isDone()) {
       try {
-        // Without this executor, a Scala future would start a new thread for each following step
-        // on a machine with two processors.
+        // Use the dispatcher as the executor. On a machine with two processors, the default
+        // executor would start a new thread for each callback of the Scala future.
         AskPattern.<Q, A>ask(actor, message::apply, timeout, Adapter.toTyped(system).scheduler())
             .whenCompleteAsync(call::settle, system.dispatcher());
       } catch (IllegalStateException noTimer) {
@@ -309,7 +308,7 @@ public final class OpenCalls implements Extension {
   /**
    * Starts the operation {@code next} after a pause.
    *
-   * @param unanswered makes the failure if the actor system ends during the pause
+   * @param unanswered creates the exception to fail with if the actor system ends during the pause
    */
   public <T> CompletionStage<T> after(
       Duration pause, Unanswered unanswered, Supplier<? extends CompletionStage<T>> next) {
@@ -341,7 +340,7 @@ public final class OpenCalls implements Extension {
       scheduleCheck();
     } else {
       checkScheduled.set(false);
-      // Check again: a call opened while the flag was still set has scheduled no check.
+      // Check again: a call that was opened while checkScheduled was true scheduled no check.
       if (check(late) && checkScheduled.compareAndSet(false, true)) {
         scheduleCheck();
       }

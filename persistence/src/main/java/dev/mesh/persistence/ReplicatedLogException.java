@@ -8,7 +8,7 @@ public class ReplicatedLogException extends RuntimeException {
   public enum Reason {
     /** This peer cannot reach a majority or is not ready yet. Nothing was proposed. */
     UNAVAILABLE,
-    /** No answer came in time. The command may have been applied, or may still be. */
+    /** No answer came in time. The command may have been applied, or may be applied later. */
     OUTCOME_UNKNOWN,
     /** Too many calls or bytes are waiting. Nothing was proposed. */
     OVERLOADED,

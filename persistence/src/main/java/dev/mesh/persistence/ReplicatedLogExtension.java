@@ -11,9 +11,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The {@link ReplicatedLog} of an actor system. The runtime registers it once the logs of this
- * peer's groups have recovered. Before that, every call fails at once with {@code UNAVAILABLE}.
- * Calls do not wait, because a persistent actor that waits during its recovery delays the recovery
+ * The {@link ReplicatedLog} of an actor system. The runtime registers it after the Raft logs of this peer's groups have been recovered. Before that, every call fails at once with {@code UNAVAILABLE}.
+ * Calls do not wait for the registration, because a persistent actor that waits during its recovery delays the recovery
  * of other actors. A Pekko extension; thread-safe.
  */
 public final class ReplicatedLogExtension implements Extension {
@@ -28,7 +27,7 @@ public final class ReplicatedLogExtension implements Extension {
     return ID.get(system);
   }
 
-  /** Replaces the registered log, if there is one. */
+  /** Registers a log, which replaces any log that was registered before. */
   public void register(ReplicatedLog registered) {
     log = registered;
     available.complete(null);

@@ -22,7 +22,7 @@ public record ReplicatedSettings(int groups, int maxCommandBytes, Duration retry
   /** The largest command that fits into an entry of a Raft log and into a message. */
   private static final long MAX_COMMAND_BYTES = 896 * KIB;
 
-  /** Reads the configuration of an application. */
+  /** Reads these settings from the whole configuration of an application. */
   public static ReplicatedSettings of(Config application) {
     CheckedConfig replication = CheckedConfig.section(application, "mesh.replication");
     CheckedConfig replicated = CheckedConfig.section(application, SECTION);
@@ -39,7 +39,7 @@ public record ReplicatedSettings(int groups, int maxCommandBytes, Duration retry
     refreshInterval(application.getConfig(SECTION + ".query"));
   }
 
-  /** Returns the largest snapshot that a snapshot store accepts, from the plugin's section. */
+  /** Reads the maximum size of a snapshot, in bytes, from the configuration of the snapshot store plugin. */
   public static long maxSnapshotBytes(Config plugin) {
     return CheckedConfig.of(plugin, SECTION + ".snapshot-store")
         .bytes("max-snapshot", KIB, 1024L * MIB);

@@ -13,7 +13,7 @@ public final class Stages {
   private Stages() {}
 
   /**
-   * Makes a call for all items at once, and returns the results in the order of the items. If a
+   * Makes one call for each item, all concurrently, and returns the results in the order of the items. If a
    * call fails, the stage fails once all calls have ended.
    */
   public static <T, R> CompletionStage<List<R>> each(

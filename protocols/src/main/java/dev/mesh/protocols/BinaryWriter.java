@@ -112,7 +112,7 @@ public final class BinaryWriter {
   }
 
   /** Returns what was written, without a copy; only for a writer that has its own array. */
-  @SuppressWarnings("ByteBufferBackingArray") // allocated here: it starts at 0
+  @SuppressWarnings("ByteBufferBackingArray") // allocated here, so the array offset is 0
   public Bytes done() {
     if (!canGrow) {
       throw new IllegalStateException("the bytes are in the buffer that the writer was given");

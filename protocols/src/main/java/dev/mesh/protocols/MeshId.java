@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 public record MeshId(String value) {
   private static final Pattern FORM = Pattern.compile("[0-9a-f]{32}");
 
-  /** The id of a peer that does not belong to a mesh yet. */
+  /** The placeholder that a peer uses until it belongs to a mesh. */
   public static final MeshId NONE = new MeshId("0".repeat(32));
 
   public MeshId {
@@ -35,7 +35,7 @@ public record MeshId(String value) {
 
   /**
    * Returns the id of a mesh that continues without the {@code forgotten} peers. Every peer
-   * computes the same id, and no two meshes share one, because peer ids contain random digits.
+   * computes the same id, and no two meshes get the same id, because peer ids contain random digits.
    */
   public static MeshId of(Collection<PeerId> founders, Collection<PeerId> forgotten) {
     try {

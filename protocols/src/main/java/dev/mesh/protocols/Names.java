@@ -1,6 +1,6 @@
 package dev.mesh.protocols;
 
-/** Checks names and ids, which many messages contain. A regular expression would be much slower. */
+/** Validates names and ids. The check runs for many messages, so it uses a plain loop; a regular expression would be much slower. */
 public final class Names {
   private Names() {}
 

@@ -141,7 +141,7 @@ public record BackupFolder(Path root) {
         Bytes.wrap(Files.readAllBytes(backup.resolve(MANIFEST))), Manifest.class);
   }
 
-  /** Checks all files of a backup, and reads one group after the other. */
+  /** Checks all files of a backup, and then reads the backup's groups one by one. */
   static void forEachGroup(
       Path backup, Manifest manifest, BiConsumer<Manifest.Group, GroupCopy> reader)
       throws IOException {

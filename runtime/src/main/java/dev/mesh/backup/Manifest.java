@@ -14,7 +14,7 @@ import java.util.zip.CheckedInputStream;
 /**
  * The contents of a backup.
  *
- * @param id names the checkpoints at the peers while the backup is under way
+ * @param id the backup's id, which identifies the peers' checkpoints while the backup is under way
  * @param slicedGroups the mesh's {@code mesh.replication.groups}
  * @param groups all groups but group 0, which a restore creates from scratch
  */

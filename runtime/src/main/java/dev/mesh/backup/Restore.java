@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Turns a backup into the data folder of a new mesh's only founder. The peer and the mesh get new
+ * Turns a backup into the data folder of a single peer that founds a new mesh. The peer and the mesh get new
  * ids. So the old peers cannot join, and the folder cannot be mistaken for an outdated copy of an
  * old peer's folder.
  */
@@ -73,8 +73,7 @@ public final class Restore {
 
   /**
    * Returns the commands that raise the fencing tokens of tasks and locks above all tokens of the
-   * old mesh. The backup does not know the last of those, so tokens continue at the present time in
-   * microseconds: no mesh issues a million tokens a second.
+   * old mesh. The old mesh may have issued more tokens after the backup, so new tokens start at the current time in microseconds. This value is high enough, because no mesh issues a million tokens a second.
    */
   private static Map<GroupId, Bytes> tokenRaises(Directory directory) {
     long nowMillis = System.currentTimeMillis();
@@ -96,7 +95,8 @@ public final class Restore {
           new Directory.GroupEntry(group.name(), Membership.of(List.of(founder)), 0));
     }
     if (manifest.groups().stream().noneMatch(it -> it.name().equals(LockService.GROUP))) {
-      // The old mesh may have granted its first lock after the backup.
+      // Add the lock group so that its fencing tokens can be raised: the old mesh may have
+      // granted its first lock after the backup.
       groups.put(
           new GroupId(groups.lastKey().value() + 1),
           new Directory.GroupEntry(LockService.GROUP, Membership.of(List.of(founder)), 0));

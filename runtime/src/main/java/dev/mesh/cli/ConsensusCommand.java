@@ -74,7 +74,7 @@ final class ConsensusCommand implements Runnable {
   @Command(
       name = "evidence",
       mixinStandardHelpOptions = true,
-      description = "List the peers that were caught lying. --json includes the proofs.")
+      description = "List the peers that were caught lying in pBFT. --json includes the proofs.")
   void evidence(@Mixin ClientOptions mesh) {
     JsonNode all = mesh.client().get("/v1/consensus/evidence");
     if (mesh.json()) {

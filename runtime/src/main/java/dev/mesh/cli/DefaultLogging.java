@@ -12,8 +12,7 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import org.slf4j.Logger;
 
 /**
- * The default logging of launched peers: the mesh's messages and the libraries' warnings, on
- * standard error. With {@code MESH_LOG_FORMAT=json} in the environment, each line is a JSON object.
+ * The default logging configuration of peers started from the command line. It writes the mesh's messages and the libraries' warnings to standard error. With {@code MESH_LOG_FORMAT=json} in the environment, each line is a JSON object.
  * Client commands log nothing. Users may replace this configuration with their own file, like
  * {@code config/logback.xml}.
  *

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description =
         "Print the latest events that the peer has recorded: suspected and failed peers, new"
-            + " leaders, and whether the peer could write.")
+            + " leaders, and changes in the peer's ability to write.")
 final class EventsCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS").withZone(ZoneId.systemDefault());

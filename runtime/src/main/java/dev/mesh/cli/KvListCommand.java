@@ -70,7 +70,7 @@ final class KvListCommand implements Runnable {
         + (stale ? "&consistency=stale" : "");
   }
 
-  /** Returns the beginning of an entry's value, or its size if it is not text. */
+  /** Returns the beginning of an entry's value, or the value's size if the value is not text. */
   static String shorten(JsonNode entry) {
     if (!entry.has("value")) {
       return "(" + entry.path("valueBase64").asText().length() * 3 / 4 + " bytes)";

@@ -25,7 +25,7 @@ final class KvWriteOptions extends KvOptions {
           "Delete the entry when this session ends. 'mesh lock' passes its session in MESH_SESSION.")
   private String session;
 
-  /** Returns the route that writes the key. */
+  /** Returns the URL path and query for writing the key. */
   String writePath(String key) {
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     if (ttl != null) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
     name = "leave",
     mixinStandardHelpOptions = true,
     description = {
-      "Take a peer out of the mesh for good. Its replicas are copied to other peers, then it"
+      "Take a peer out of the mesh for good. Its replicas are copied to other peers, then the peer"
           + " stops.",
       "To stop a peer only for a while, use Ctrl-C or a TERM signal instead."
     })

@@ -178,7 +178,7 @@ final class LogText {
     members.learners().forEach(peer -> learners.add(peer.value()));
   }
 
-  /** Returns the group's id, which is a string in JSON. */
+  /** Returns the group's id as a string, which is its form in the JSON output. */
   private static String number(GroupId group) {
     return Integer.toString(group.value());
   }

@@ -38,10 +38,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The command {@code mesh}: the list of its commands, and how their failures end the process.
+ * The top-level command {@code mesh}. It lists the subcommands and turns their failures into exit codes.
  *
  * <p>To add a command, write a class with picocli's {@code @Command} and list it in {@link
- * #COMMANDS}. A command that asks a peer has a {@code @Mixin} {@link
+ * #COMMANDS}. A command that sends requests to a peer has a {@code @Mixin} {@link
  * dev.mesh.cli.client.ClientOptions}, which provides {@code --mesh}, {@code --json}, a client and
  * the console; {@link DrainCommand} is a short example. To fail, throw a {@link CliException} with
  * an {@link ExitCode}.
@@ -50,7 +50,7 @@ import picocli.CommandLine.Spec;
     name = "mesh",
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
-    description = "Run tasks on a mesh of equal peers that loses none of them.",
+    description = "Run tasks on a mesh of equal peers, without losing any task.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
@@ -120,8 +120,7 @@ public final class Main implements Runnable {
   }
 
   /**
-   * Returns the commands that {@code args} need. That is usually one command, because picocli takes
-   * longer to read all commands than most of them take to run.
+   * Returns the subcommands that picocli needs in order to parse {@code args}, usually just one. Loading all subcommands would take longer than running a typical command.
    */
   private static List<Class<?>> commandsFor(String... args) {
     return COMMANDS.stream()

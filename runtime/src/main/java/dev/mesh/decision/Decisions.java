@@ -10,13 +10,12 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Lets peers or named agents decide by vote. Each voter has one vote, which cannot be changed. The
- * outcome is reached as soon as it is certain, and never changes. Stages fail with {@link
+ * Lets peers or named agents decide by vote. Each voter has one vote, which cannot be changed. A decision ends as soon as the remaining votes cannot affect its outcome. The outcome is final. Stages fail with {@link
  * DecisionException}. Thread-safe; nothing here blocks.
  */
 public interface Decisions {
   /**
-   * The built-in type whose approval awards a waiting task to a peer. Its body is {@code {"task":
+   * A built-in proposal type. If such a proposal is approved, the mesh assigns a waiting task to a peer. The proposal's body is {@code {"task":
    * ID, "peer": ID}}.
    */
   String TASK_ASSIGNMENT = "task_assignment";
@@ -41,7 +40,7 @@ public interface Decisions {
   CompletionStage<List<Decision>> list();
 
   /**
-   * Returns all kept decisions, and then each decision that is new or has changed. A slow reader
+   * Streams all decisions that the mesh keeps, and then each decision that is new or has changed. A slow reader
    * gets only the latest state of a decision. Voters learn of proposals in this way.
    */
   Source<Decision, NotUsed> watch();
@@ -49,11 +48,11 @@ public interface Decisions {
   /** Checks proposals before they are put to the vote. */
   @FunctionalInterface
   interface Validator {
-    /** Returns why a motion is refused; empty if it may be voted on. Must not block. */
+    /** Returns why a motion (a proposal with its defaults filled in) is refused; empty if it may be voted on. Must not block. */
     Optional<String> objection(Motion motion);
   }
 
-  /** Sets the validator for the proposals of a type that this peer receives. */
+  /** Sets the validator for a proposal type. The validator checks only the proposals that are made at this peer. */
   void validate(String type, Validator validator);
 
   /** Acts on approved decisions. */
@@ -70,7 +69,7 @@ public interface Decisions {
    * Sets this peer's handler for a type. Each approved decision becomes a task of the kind {@code
    * decision.TYPE}, so one handler in the mesh gets it. If that handler fails or its peer is lost,
    * the task runs again, perhaps at another peer. After 100 failures, the task waits for {@code
-   * mesh retry}. It expires after 30 days without a handler.
+   * mesh retry}. The task expires 30 days after the decision's deadline.
    */
   void onApproved(String type, Handler handler);
 

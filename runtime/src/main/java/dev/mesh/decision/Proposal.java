@@ -12,14 +12,13 @@ import java.util.Set;
  * A question for voters. Immutable: each method returns a changed copy, or throws a {@link
  * DecisionException} for an invalid value.
  *
- * @param id makes it safe to repeat the proposal; if empty, the mesh chooses an id. Must be empty
+ * @param id the decision's id, which makes it safe to repeat the proposal; if empty, the mesh chooses an id. Must be empty
  *     for gossip and pBFT
- * @param type selects the validator, and the handler of the approved decision
+ * @param type a name that selects the proposal's validator and, after approval, its handler
  * @param body any text, usually JSON
- * @param voters the ids of peers or the names of agents; empty for all registered peers, or all
- *     replicas of pBFT
+ * @param voters the ids of peers or the names of agents; if empty, all registered peers vote (with pBFT, all replicas)
  * @param threshold the share of the voters that must approve
- * @param deadline empty for {@link #DEFAULT_DURATION} after the proposal
+ * @param deadline the time at which voting ends; if empty, voting lasts for {@link #DEFAULT_DURATION}
  */
 public record Proposal(
     Optional<String> id,
@@ -103,7 +102,7 @@ public record Proposal(
     }
   }
 
-  /** Returns an id, a type or the name of a voter if it is valid, and throws otherwise. */
+  /** Checks an id, a type or a voter's name. Returns {@code name} if it is valid, and throws otherwise. */
   public static String checkName(String what, String name) {
     if (!Names.isValid(name, MAX_NAME, "._-")) {
       throw DecisionException.invalid(

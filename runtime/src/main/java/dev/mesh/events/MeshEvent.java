@@ -10,8 +10,8 @@ import java.util.Set;
 /**
  * An event that a peer has noticed.
  *
- * @param id grows with each event of a peer, even across restarts
- * @param time by the clock of the peer {@code at}
+ * @param id a number that grows with each event of a peer, even across restarts
+ * @param time when the event was noticed, by the local clock
  * @param at the peer that noticed the event
  */
 public record MeshEvent(long id, Instant time, PeerId at, What what) {
@@ -50,7 +50,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
    * A peer has failed.
    *
    * @param by the peer that declared the failure
-   * @param confirmedBy the quorum that confirmed it; empty if another peer declared it
+   * @param confirmedBy the quorum that confirmed the failure; empty unless this peer declared the failure
    */
   public record PeerFailed(PeerId peer, PeerId by, Set<PeerId> confirmedBy) implements What {
     public PeerFailed {
@@ -64,7 +64,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
     }
   }
 
-  /** This peer has refuted another peer's suspicion that it had failed. */
+  /** This peer was suspected of having failed, and has refuted the suspicion. */
   public record SuspicionRefuted(PeerId by) implements What {
     @Override
     public String text() {

@@ -23,7 +23,7 @@ public final class MeshEvents {
 
   private static final Logger LOG = LoggerFactory.getLogger(MeshEvents.class);
 
-  /** The first id contains the time, so that a later process has greater ids. */
+  /** The first id is the start time in milliseconds multiplied by this factor, so that a later process has greater ids. */
   private static final int IDS_PER_MILLI = 1000;
 
   private final int kept;
@@ -118,8 +118,8 @@ public final class MeshEvents {
    * Calls {@code listener} with each event from now on. The listener runs on the thread that
    * records the event, so it must not block, and it may be called by several threads at once.
    *
-   * @return ends the subscription when it is closed
-   * @throws IllegalStateException if there are {@value #MAX_LISTENERS} already
+   * @return the subscription; close it to unsubscribe
+   * @throws IllegalStateException if there are already {@value #MAX_LISTENERS} listeners
    */
   public synchronized Subscription subscribe(Consumer<MeshEvent> listener) {
     if (listeners.size() >= MAX_LISTENERS) {

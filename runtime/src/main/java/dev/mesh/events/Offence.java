@@ -5,10 +5,10 @@ import dev.mesh.protocols.PeerId;
 import java.time.Instant;
 
 /**
- * Something that a correct peer would not have done.
+ * A protocol violation: something that a correct peer would not have done.
  *
  * @param accused the id of a peer, or its name in the trust list
- * @param proof the two signed votes, the beginning of the forged message, or the beginning of the
+ * @param proof depending on the kind: the two signed votes, the beginning of the forged message, or the beginning of the
  *     wrong result
  */
 public record Offence(Kind kind, PeerId accused, String detail, Bytes proof) {
@@ -38,7 +38,7 @@ public record Offence(Kind kind, PeerId accused, String detail, Bytes proof) {
    * An offence with its reporter.
    *
    * @param isVerified whether this peer has seen the offence or checked its proof; if false, this
-   *     peer knows of the offence only from the reporter's report
+   *     peer relies on the reporter
    */
   public record Sighting(Offence offence, PeerId reporter, Instant time, boolean isVerified) {}
 }

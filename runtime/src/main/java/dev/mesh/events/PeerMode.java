@@ -1,8 +1,8 @@
 package dev.mesh.events;
 
-/** The abilities of a peer at the moment. */
+/** The operating mode of a peer, which determines whether it serves reads and writes. */
 public enum PeerMode {
-  /** The peer is starting, or joins its mesh again; it does not serve tasks yet. */
+  /** The peer is starting, or is rejoining its mesh; it does not serve tasks yet. */
   STARTING("starting"),
   /** The peer reaches a majority: it reads and writes. */
   NORMAL("ok"),

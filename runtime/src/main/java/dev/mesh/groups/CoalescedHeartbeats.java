@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * Handles the short heartbeats of all groups of this peer together, because an idle peer does
  * little else. (A short heartbeat is the minimal form that a leader sends to an up-to-date
  * follower.) These heartbeats bypass the replicas' mailboxes. All heartbeats to another peer travel
- * in one frame. Answers wait for this peer's own next heartbeats, and share the frame with them.
+ * in one frame. Answers to heartbeats are delayed until this peer sends its next heartbeats, and travel in the same frame.
  * Used only on the event loop.
  */
 final class CoalescedHeartbeats {
@@ -46,7 +46,7 @@ final class CoalescedHeartbeats {
     this.links = links;
   }
 
-  /** Sets the receiver of a group's heartbeats; empty if there is none any more. */
+  /** Sets the receiver of a group's heartbeats; pass empty to remove the receiver. */
   void register(GroupId group, Optional<Consumer<RaftEnvelope>> receiver) {
     receiver.ifPresentOrElse(it -> receivers.put(group, it), () -> receivers.remove(group));
   }

@@ -8,7 +8,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * member. The replica answers with {@link ReplicaManager.RemovalConfirmed}, unless a later entry in
  * the replica's log has made the peer a member again.
  *
- * @param membersIndex the entry of the group's log that the directory's list of members comes from
+ * @param membersIndex the index, in the group's log, of the membership that the directory lists
  */
 record ConfirmRemoval(long membersIndex, ActorRef<ReplicaManager.Command> replyTo)
     implements GroupMessage {}

@@ -44,8 +44,8 @@ final class EffectExecutor {
   private final SnapshotTransfers snapshots;
 
   /**
-   * @param replica takes events from other threads
-   * @param core takes inputs from the replica's own thread
+   * @param replica sends an event to the replica; may be called from other threads
+   * @param core passes an input to the Raft core; called on the replica's thread
    */
   EffectExecutor(
       RaftReplica.Parts parts,
@@ -180,7 +180,7 @@ final class EffectExecutor {
   }
 
   /**
-   * Returns the mark of a snapshot at {@code index}. Empty if the log is compacted beyond that
+   * Returns the mark (index, term and membership) of a snapshot at {@code index}. Empty if the log is compacted beyond that
    * index: a follower could not catch up from such a snapshot.
    */
   private Optional<SnapshotMark> markAt(long index) {

@@ -27,7 +27,7 @@ final class GroupRouters {
     this.environment = environment;
   }
 
-  /** Returns a live view for other threads. */
+  /** Returns a live view of the routers, which other threads may read. */
   Map<GroupId, ActorRef<GroupRouter.Command>> all() {
     return routers;
   }

@@ -10,9 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which peers' replicas may take part in Raft. A peer that runs on an old copy of its data
- * folder, or that has lost its place in the mesh, could contradict its earlier votes and
- * acknowledgements ({@link Directory#objection}). Such a peer sends no Raft messages, and other
+ * Decides which peers' replicas may take part in Raft. A peer could contradict its earlier votes and acknowledgements if it runs on an old copy of its data folder, or if another peer has replaced it ({@link Directory#objection}). Such a peer sends no Raft messages, and other
  * peers refuse its streams. Thread-safe.
  *
  * <p>Whenever another peer opens a stream, this peer checks the sender against the latest known
@@ -25,7 +23,7 @@ public final class PeerAdmission {
   private final PeerId self;
   private final FoundedMesh mesh;
 
-  /** The objection that was logged last, for each peer. */
+  /** For each refused peer, the reason that was logged last. */
   private final Map<PeerId, String> logged = new ConcurrentHashMap<>();
 
   private volatile long stamp;
@@ -62,7 +60,7 @@ public final class PeerAdmission {
     return stamp;
   }
 
-  /** Returns whether this peer itself is not admitted, so that its replicas must send nothing. */
+  /** Returns true if this peer itself is not admitted. Its replicas must then send nothing. */
   boolean isSilenced() {
     return silenced;
   }

@@ -8,7 +8,7 @@ import dev.mesh.protocols.raft.Message;
 /**
  * A Raft message from another replica of the group.
  *
- * @param incarnation of the replica that sent it
+ * @param incarnation the incarnation of the sending replica
  */
 record RaftEnvelope(PeerId from, long incarnation, Message message) implements GroupMessage {
 

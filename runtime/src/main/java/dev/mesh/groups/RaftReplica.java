@@ -79,8 +79,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
    * The parts that a replica consists of.
    *
    * @param local the entry point for proposals from this JVM
-   * @param leaderService works beside this replica while it leads
-   * @param statusListener called on the replica's thread after each change
+   * @param leaderService the service that runs while this replica is the leader
+   * @param statusListener called on the replica's thread after each change of the replica's status
    */
   record Parts(
       GroupId group,
@@ -258,7 +258,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   /**
    * Passes a fired timer to the core, unless an earlier message in the mailbox has restarted the
-   * timer. A follower must not forget that it has just heard from its leader.
+   * timer. Otherwise a follower could time out although it has just heard from its leader.
    */
   private Behavior<GroupMessage> onTimerFired(TimerFired fired) {
     flush();

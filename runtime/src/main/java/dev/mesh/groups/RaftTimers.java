@@ -34,7 +34,7 @@ final class RaftTimers {
     long afterNanos = TimeUnit.MILLISECONDS.toNanos(afterMillis);
     long deadline = System.nanoTime() + afterNanos;
     if (timer == Timer.HEARTBEAT) {
-      deadline -= Math.floorMod(deadline, afterNanos); // all groups at once: one packet per peer
+      deadline -= Math.floorMod(deadline, afterNanos); // align all groups: one packet per peer
     } else {
       deadline += Math.floorMod(-deadline, SLOT_NANOS);
     }
@@ -45,7 +45,7 @@ final class RaftTimers {
     }
   }
 
-  /** Returns whether a timer runs. */
+  /** Returns whether the timer is running. */
   boolean isSet(Timer timer) {
     return deadlines.containsKey(timer);
   }

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /** Carries the Raft messages of one group between its replicas. Used only on the event loop. */
 interface RaftTransport {
 
-  /** Sends a message to another replica of the group. It may be lost. */
+  /** Sends a message to another replica of the group. The message may be lost. */
   void send(PeerId to, Message message);
 
   /**

@@ -46,8 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>If this peer becomes a member of a group, an empty replica starts.
- *   <li>If this peer is no longer a member of a group, its replica is stopped and erased. The
- *       replica first confirms this ({@link ConfirmRemoval}), because the directory may be older
+ *   <li>If this peer is no longer a member of a group, its replica is stopped and erased. The replica must first confirm the removal ({@link ConfirmRemoval}), because the directory may be older
  *       than the group's log.
  *   <li>Every group of the mesh has a router here ({@link GroupRouters}).
  * </ul>
@@ -65,7 +64,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
 
   public sealed interface Command {}
 
-  /** Brings the current directory. An outdated version is ignored. */
+  /** Carries the current directory. An outdated version is ignored. */
   public record DirectoryChanged(Directory directory) implements Command {}
 
   /** Makes all replicas hand over their leaderships, because this peer is about to stop. */
@@ -106,7 +105,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
    * @param refs the actors of other peers
    * @param admin changes the members of groups
    * @param replicas receives other peers' calls for groups
-   * @param services carries the messages of services over the same streams
+   * @param services carries the messages of services over the streams between replicas
    * @param links forwards messages of other peers to this peer's {@link LinkResolver}
    */
   public record Network(
@@ -149,12 +148,12 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   private long replicasStarted;
   private Directory directory;
 
-  /** Creates the manager. It waits for the disk, so give it the dispatcher {@link #dispatcher}. */
+  /** Creates the manager. The manager blocks on disk I/O, so give it the dispatcher {@link #dispatcher}. */
   public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(context -> new ReplicaManager(context, environment));
   }
 
-  /** Returns the dispatcher for actors that wait for the disk now and then. */
+  /** Returns the dispatcher for actors that sometimes block on disk I/O. */
   public static DispatcherSelector dispatcher() {
     return DispatcherSelector.fromConfig("mesh.replication.disk-dispatcher");
   }
@@ -330,7 +329,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
       environment.host().onReplicaGone(group.get());
       start(group.get(), unreadable(group.get(), failure.cause()));
     }
-    return this; // the routers still answer or refuse their calls
+    return this; // keep running, so that the routers can still answer or refuse calls
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {

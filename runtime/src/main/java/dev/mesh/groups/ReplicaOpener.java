@@ -106,8 +106,7 @@ final class ReplicaOpener {
   }
 
   /**
-   * Returns the last entry that the machine has applied, with its term and membership. They come
-   * from the log, or from the last installed snapshot if the machine has applied nothing since.
+   * Returns the last entry that the machine has applied, with its term and membership. The term and membership come from the log. If the machine has applied nothing since the last installed snapshot, they come from that snapshot.
    */
   static SnapshotMark appliedMark(StateMachine machine, Recovery recovery) {
     long index = machine.appliedIndex();

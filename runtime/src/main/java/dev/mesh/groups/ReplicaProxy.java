@@ -55,8 +55,7 @@ public final class ReplicaProxy {
   }
 
   /**
-   * Refuses a call, so that the caller asks another replica. Queries and requests for a replica's
-   * status get no answer.
+   * Refuses a call, so that the caller asks another replica. Two kinds of call get no answer: queries, and requests for a replica's status.
    */
   static void refuse(GroupCall call) {
     Optional<PeerId> unknownLeader = Optional.empty();

@@ -3,9 +3,9 @@ package dev.mesh.groups;
 import dev.mesh.groups.calls.LeaderService;
 import java.util.Optional;
 
-/** Starts and stops the {@link LeaderService} of a replica as it wins and loses leadership. */
+/** Starts and stops the {@link LeaderService} of a replica when the replica wins and loses leadership. */
 final class ServiceRunner {
-  /** The term of a replica that does not lead. */
+  /** Passed in place of a term if the replica is not the leader. */
   static final long NOT_LEADING = -1;
 
   private final Optional<LeaderService> service;
@@ -20,8 +20,7 @@ final class ServiceRunner {
   /**
    * Starts or stops the service if the replica's role has changed.
    *
-   * @param term the term in which the replica leads, or {@link #NOT_LEADING}. A leader counts only
-   *     after its state machine has applied an entry of its own term, and thereby all entries of
+   * @param term the term in which the replica leads, or {@link #NOT_LEADING}. A replica counts as leading only after its state machine has applied an entry of the current term, and therefore also all entries of
    *     earlier leaders
    */
   void update(long term) {

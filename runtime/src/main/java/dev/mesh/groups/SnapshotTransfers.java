@@ -15,7 +15,7 @@ import java.util.function.LongFunction;
 
 /**
  * Reads chunks of this replica's snapshots for followers, and stages the chunks that a leader
- * sends. At most one snapshot is open for each follower, and one is staged. Used by the {@link
+ * sends. At most one snapshot is open for each follower, and at most one snapshot is staged. Used by the {@link
  * RaftReplica} alone.
  */
 final class SnapshotTransfers {
@@ -34,7 +34,7 @@ final class SnapshotTransfers {
    * @param markAt returns the mark of a snapshot at an index that the machine has applied; empty if
    *     a follower could not use this snapshot
    * @param core takes inputs for the core, from any thread
-   * @param onFailure takes a failed write, from any thread; the machine is unusable after it
+   * @param onFailure called on any thread when a write has failed; the state machine is then unusable
    */
   SnapshotTransfers(
       StateMachine machine,
@@ -49,7 +49,7 @@ final class SnapshotTransfers {
     this.onFailure = onFailure;
   }
 
-  /** Reads a chunk for a follower, and gives the core the answer. */
+  /** Reads a chunk for a follower, and passes the result to the Raft core. */
   void read(Effect.ReadChunk wanted) {
     core.accept(chunk(wanted));
   }

@@ -20,11 +20,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * takes one message for each peer, not one for each replica.
  */
 public final class StatusCollector {
-  /** The most groups in one request, so that the answer fits into a message. */
+  /** The maximum number of groups in one request, so that the answer fits into a message. */
   public static final int MAX_GROUPS = 200;
 
   /**
-   * Shorter than the asking peer's time-out, so that one silent replica does not hide the others.
+   * How long to wait for a replica. Shorter than the asking peer's time-out, so that the other statuses arrive in time even if one replica does not answer.
    */
   private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(1);
 

@@ -17,7 +17,7 @@ final class StatusReporter {
   }
 
   /**
-   * Tells the listener the status. Leaves out the followers, because this is called whenever
+   * Tells the listener the status. Leaves out the followers, because this method is called whenever
    * entries are applied.
    */
   void publish() {

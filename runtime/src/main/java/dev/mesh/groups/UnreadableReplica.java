@@ -51,7 +51,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
   /**
    * The result of a check.
    *
-   * @param status as the leader reports it; empty if no leader has answered
+   * @param status the group's status as the leader reports it; empty if no leader has answered
    */
   private record Checked(Optional<GroupStatus> status) implements Event {}
 
@@ -129,7 +129,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
       getContext()
           .pipeToSelf(
               parts.admin().reconfigure(parts.group(), withoutSelf),
-              (index, failure) -> Tick.CHECK); // the next status shows whether it was done
+              (index, failure) -> Tick.CHECK); // the next check shows if the removal worked
     } else {
       checkLater();
     }

@@ -46,8 +46,7 @@ public final class HttpServer {
   private static final Duration RESPONSE_GRACE = Duration.ofMillis(1_600);
 
   /**
-   * How long a stop waits for sockets to take the last bytes. An endless response uses all of this
-   * time.
+   * How long {@link #stop} waits for the last bytes to be written to the sockets. If an endless response such as a watch is open, the wait takes this full time.
    */
   private static final Duration FLUSH_GRACE = Duration.ofMillis(500);
 
@@ -116,7 +115,7 @@ public final class HttpServer {
         .formatted(settings.keys().isPresent() ? "https" : "http", host, address().getPort());
   }
 
-  /** Returns the address that the server listens on, with the actual port if the settings say 0. */
+  /** Returns the address that the server listens on, with the actual port if the configured port is 0. */
   public InetSocketAddress address() {
     return binding.localAddress();
   }
@@ -161,8 +160,7 @@ public final class HttpServer {
   }
 
   /**
-   * Returns a handler for {@code route} that answers with {@link #interrupted} if the server stops
-   * first.
+   * Returns a handler for {@code route}. If the server stops before the route has answered, the handler answers with {@link #interrupted}.
    */
   private static Function<HttpRequest, CompletionStage<HttpResponse>> handler(
       Route route, ActorSystem system) {
@@ -208,7 +206,7 @@ public final class HttpServer {
                 Map.entry("pekko.actor.default-dispatcher.executor", "thread-pool-executor"),
                 Map.entry("pekko.actor.default-dispatcher.thread-pool-executor.fixed-pool-size", 2),
                 Map.entry("pekko.scheduler.implementation", "dev.mesh.node.TicklessScheduler"),
-                // This system serializes nothing, and the modules are slow to load.
+                // This system serializes nothing, and the Jackson modules are slow to load.
                 Map.entry("pekko.serialization.jackson.jackson-modules", List.of()),
                 Map.entry("pekko.java-flight-recorder.enabled", "off"),
                 Map.entry("pekko.http.server.server-header", "mesh"),

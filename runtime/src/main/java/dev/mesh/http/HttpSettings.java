@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Where and how a peer answers HTTP: {@code mesh.http} in {@code reference.conf}.
+ * The settings of a peer's HTTP server; see {@code mesh.http} in {@code reference.conf}.
  *
  * @param host the interface to bind
- * @param port 0 to 65,535; 0 takes a free port
+ * @param port the port to bind, 0 to 65,535; 0 takes a free port
  * @param keys the keys for TLS; if present, each client must authenticate
  * @param maxBody the maximum size of a JSON body, and of one line of NDJSON, in bytes
  * @param maxWait the longest {@code ?wait=}; longer waits are shortened to this value
@@ -32,7 +32,7 @@ public record HttpSettings(
   private static final long BATCH_BYTES = 1 << 20;
 
   /**
-   * @throws ConfigException naming the key that is missing or wrong
+   * @throws ConfigException if a setting is missing or invalid; the message names its key
    */
   public HttpSettings {
     check(port >= 0 && port <= 65_535, "port", port, "is not in 0 to 65535");

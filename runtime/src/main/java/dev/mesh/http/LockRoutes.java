@@ -30,7 +30,7 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * The routes below {@code /v1/sessions} and {@code /v1/locks}: a program opens a session, renews
- * it, and takes locks under it.
+ * it, and acquires locks under that session.
  */
 final class LockRoutes extends AllDirectives {
 

@@ -10,10 +10,9 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * The namespace and key in a request's path. Reads the raw path, because a key may contain slashes,
- * {@code ..} and any other UTF-8, which Pekko HTTP would normalize.
+ * The namespace and key in a request's path. A key may be any UTF-8 text, including slashes and {@code ..}. Pekko HTTP would normalize such a path, so this class reads the raw path.
  *
- * @param key empty if the request is about the whole namespace
+ * @param key the key; empty if the request is about the whole namespace
  */
 record MemoryPath(String namespace, Optional<String> key) {
   /** Pekko HTTP adds this header because {@link HttpServer} sets raw-request-uri-header. */

@@ -30,7 +30,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 /**
  * The routes {@code /v1/metrics}, {@code /v1/history}, {@code /v1/report} and {@code /metrics}. The
  * first request for {@code /metrics} loads Micrometer and starts the timing of requests, so a peer
- * that nobody scrapes pays for neither.
+ * that nobody scrapes avoids both costs.
  */
 final class MetricRoutes extends AllDirectives {
   private static final ContentType TEXT =

@@ -26,8 +26,7 @@ final class StatusRoutes extends AllDirectives {
   }
 
   /**
-   * Returns the route for probes and load balancers. It needs no token, so it tells only whether
-   * this peer takes work.
+   * Returns the route for probes and load balancers. The route needs no token, so it reveals only whether this peer accepts work.
    */
   Route ready() {
     return get(

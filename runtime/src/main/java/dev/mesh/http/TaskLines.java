@@ -102,7 +102,7 @@ final class TaskLines {
   /**
    * A line of the request.
    *
-   * @param problem why the line has no task; null if it has one
+   * @param problem why the line has no task; null if the line is a valid task
    */
   private record Line(long number, int size, Optional<Task> task, Problem problem) {}
 }

@@ -128,8 +128,7 @@ final class TaskRoutes extends AllDirectives {
   }
 
   /**
-   * Adds the header {@code traceparent} to a task that has none. W3C Trace Context says to ignore
-   * an invalid header.
+   * Copies the request's {@code traceparent} header to the task, unless the task already has a trace parent. Ignores an invalid header, as W3C Trace Context requires.
    */
   private static Task traced(Task task, HttpRequest request) {
     return task.relations()

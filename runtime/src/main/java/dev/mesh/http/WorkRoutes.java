@@ -24,8 +24,7 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes for workers in any language: {@code POST /v1/work} takes tasks under a lease, and
- * {@code /v1/tasks/{id}/progress} and {@code /result} report on them.
+ * The routes for external workers, written in any language. A worker claims (leases) tasks with {@code POST /v1/work}, and reports on each task with {@code /v1/tasks/{id}/progress} and {@code /result}.
  */
 final class WorkRoutes extends AllDirectives {
   private static final Set<String> CLAIM_FIELDS =

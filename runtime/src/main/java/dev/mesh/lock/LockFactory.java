@@ -9,14 +9,14 @@ public interface LockFactory {
   MeshLock lock(String name);
 
   /**
-   * Returns the same lock for reading: it can have many holders, but none while a writer holds it.
+   * Returns the shared (read) mode of the lock with this name. Many clients can hold the lock in this mode, but not while a client holds it exclusively through {@link #lock}.
    */
   MeshLock sharedLock(String name);
 
   /**
    * Returns a semaphore.
    *
-   * @param permits the number of holders at a time; the same for all clients
+   * @param permits the maximum number of holders at a time; all clients must pass the same number
    */
   MeshLock semaphore(String name, int permits);
 

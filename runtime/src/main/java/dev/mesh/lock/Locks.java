@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Sessions and locks for programs outside the mesh. A program opens a session, and renews it at
  * intervals shorter than the session's time-out. When the session ends, its locks are released.
- * Every stage fails with {@link LockException}. Thread-safe.
+ * Stages report failures as {@link LockException}. Thread-safe.
  */
 public interface Locks {
   Duration SHORTEST_TIMEOUT = Duration.ofSeconds(2);
@@ -53,8 +53,8 @@ public interface Locks {
    * Releases a lock. After {@code UNAVAILABLE}, repeat the call before you ask for the lock again.
    * Otherwise the session would get its old token, and a late release would take the lock away.
    *
-   * @param token the token of the grant, so that a late call does not release a newer one; 0 to
-   *     release all of the session's claims on the lock
+   * @param token the token of the grant, so that a late call does not release a newer grant; 0 to
+   *     release all of the session's grants and waiting requests for the lock
    */
   CompletionStage<Void> release(String session, String name, long token);
 

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A lock for the whole mesh. Waiting clients get it in the order of their requests. If a client is
- * lost, the mesh gives its lock to the next one. Thread-safe.
+ * lost, the mesh gives the lock to the next waiting client. Thread-safe.
  */
 public interface MeshLock {
   String name();

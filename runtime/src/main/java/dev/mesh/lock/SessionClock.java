@@ -2,7 +2,7 @@ package dev.mesh.lock;
 
 import dev.mesh.protocols.locks.SessionLease.Moment;
 
-/** Reads the clocks of this machine for a {@code SessionLease}. */
+/** Reads this machine's monotonic clock and wall clock for a {@code SessionLease}. */
 public final class SessionClock {
   private SessionClock() {}
 

@@ -71,7 +71,7 @@ final class Endpoint {
     return modern.answer(agent, request).map(Endpoint::write);
   }
 
-  /** Returns the decoded values of a header. A malformed value is an empty text. */
+  /** Returns the decoded values of a header. A malformed value is returned as an empty string. */
   private static List<String> headers(HttpRequest http, String name) {
     return StreamSupport.stream(http.getHeaders().spliterator(), false)
         .filter(it -> it.name().equalsIgnoreCase(name))

@@ -16,8 +16,7 @@ import java.util.Set;
 import reactor.core.publisher.Mono;
 
 /**
- * The SDK's server for the revisions before 2026-07-28, whose clients begin with {@code
- * initialize}.
+ * The MCP SDK's server for protocol revisions before 2026-07-28. In those revisions, a client begins with an {@code initialize} request.
  */
 final class LegacyServer implements McpStatelessServerTransport {
   private final List<String> toolNames = new ArrayList<>();

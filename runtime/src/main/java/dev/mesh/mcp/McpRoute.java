@@ -23,7 +23,7 @@ public final class McpRoute extends AllDirectives {
   private final MeshApi mesh;
   private final BodyReader bodies;
 
-  /** The endpoints for all tools (true) and for the default tools (false). */
+  /** The endpoints, keyed by whether they offer all tools (true) or only the default tools (false). */
   private final Map<Boolean, CompletionStage<Endpoint>> endpoints = new ConcurrentHashMap<>();
 
   public McpRoute(MeshApi mesh, BodyReader bodies) {

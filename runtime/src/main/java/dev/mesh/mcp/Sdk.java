@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import reactor.core.publisher.Mono;
 
-/** The parts that the SDK's two servers share. */
+/** The helpers for the MCP SDK that {@link LegacyServer} and {@link ModernServer} share. */
 final class Sdk {
   static final String NAME = "mesh";
   static final String VERSION =

@@ -6,14 +6,13 @@ import java.util.Optional;
  * A change of a key, or a marker from the watch itself.
  *
  * @param key the changed key; empty for {@link Kind#RESTART} and {@link Kind#READY}
- * @param revision grows with each change, and a new watch can start after it; empty while the watch
- *     lists the entries that exist
+ * @param revision a number that grows with each change; a new watch can resume after this revision. Empty while the watch lists the existing entries
  * @param entry the new value; only for {@link Kind#PUT}
  */
 public record Change(Kind kind, String key, Optional<Long> revision, Optional<KeyValue> entry) {
   /** The kind of change. */
   public enum Kind {
-    /** A value was put, or exists when the watch starts. */
+    /** A value was put, or already existed when the watch started. */
     PUT,
     /** The key was deleted. */
     DELETE,

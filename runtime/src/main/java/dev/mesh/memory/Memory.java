@@ -47,7 +47,7 @@ public interface Memory {
 
   /**
    * Puts a value if the key has the version {@code expected}, and returns the new version. {@link
-   * #ABSENT} expects that the key does not exist. Fails with {@link MismatchException} otherwise.
+   * #ABSENT} means that the key must not exist. Fails with {@link MismatchException} if the version does not match.
    */
   default CompletionStage<Long> compareAndSet(String key, long expected, byte[] value) {
     return write(key, value, WriteOptions.ifVersion(expected));
@@ -59,7 +59,7 @@ public interface Memory {
   /**
    * Makes all writes of a transaction at once, and returns the version of each new value by its
    * key. If a comparison does not hold, nothing changes, and the stage fails with {@link
-   * MismatchException}. Keys and values together may be about as large as a single value.
+   * MismatchException}. The size limit for all keys and values together is about the same as the limit for a single value.
    */
   CompletionStage<Map<String, Long>> commit(Transaction transaction);
 
@@ -84,14 +84,14 @@ public interface Memory {
 
   /**
    * Deletes a key if it has the version {@code expected}. Fails with {@link MismatchException}
-   * otherwise, also if the key does not exist.
+   * if the key has another version or does not exist.
    */
   CompletionStage<Boolean> delete(String key, long expected);
 
   /** Returns entries whose keys have a prefix, ordered by the UTF-8 bytes of the keys. */
   CompletionStage<Listing> list(Listing.Query query);
 
-  /** Returns all entries with a prefix, page by page. Use it only where their number is small. */
+  /** Returns all entries with a prefix, by reading all pages. Use this method only for a small number of entries. */
   default CompletionStage<List<Listing.Keyed>> listAll(String prefix, Consistency consistency) {
     return listRest(prefix, consistency, new ArrayList<>());
   }
@@ -107,7 +107,7 @@ public interface Memory {
                     : CompletableFuture.completedStage(found));
   }
 
-  /** Returns how full the namespace's group is, as the nearest replica knows it. */
+  /** Returns how full the namespace's group is, according to the nearest replica. */
   CompletionStage<MemoryUsage> usage();
 
   /**
@@ -120,11 +120,11 @@ public interface Memory {
    * <p>A commit wakes the watch up; an idle watch costs no processor time. While no replica
    * answers, the source waits.
    *
-   * @param since the revision of an earlier change, to continue after it; empty to start
+   * @param since the revision after which to resume; empty to begin with the existing entries
    */
   Source<Change, NotUsed> watch(String prefix, Optional<Long> since);
 
-  /** Returns the changes of keys with a prefix, from the start. */
+  /** Returns the changes of keys with a prefix, beginning with the existing entries. */
   default Source<Change, NotUsed> watch(String prefix) {
     return watch(prefix, Optional.empty());
   }

@@ -42,7 +42,7 @@ public final class TypedMemory<T> {
 
   /**
    * Returns the value under a key, by a linearizable read. The stage fails with {@link
-   * IllegalArgumentException} if the value is not the JSON of such an object.
+   * IllegalArgumentException} if the value is not valid JSON for the type {@code T}.
    */
   public CompletionStage<Optional<Versioned<T>>> get(String key) {
     return bytes.get(key).thenApply(found -> found.map(this::parse));
@@ -57,7 +57,7 @@ public final class TypedMemory<T> {
    * {@code change} runs again; after {@value #MAX_TRIES} tries the stage fails with {@code
    * TOO_MUCH}.
    *
-   * @param absent the value that a missing key stands for; a change to this value deletes the key
+   * @param absent the value that a missing key stands for; if {@code change} returns this value, the key is deleted
    */
   public CompletionStage<T> update(String key, T absent, UnaryOperator<T> change) {
     return update(key, absent, change, 1);

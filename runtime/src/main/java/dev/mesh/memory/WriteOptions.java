@@ -8,10 +8,9 @@ import java.util.OptionalLong;
 /**
  * The condition of a write, and the lifetime of its value.
  *
- * @param expected the version that the key must have, {@link Memory#ABSENT} if it must not exist;
- *     empty for any
+ * @param expected the version that the key must have, {@link Memory#ABSENT} if it must not exist; empty to write unconditionally
  * @param ttl the time to live; empty if the value does not expire
- * @param session the id of the session whose end removes the value, if any
+ * @param session the id of the session that the value is bound to, if any; see {@link #boundTo}
  */
 public record WriteOptions(
     OptionalLong expected, Optional<Duration> ttl, Optional<String> session) {
@@ -46,7 +45,7 @@ public record WriteOptions(
     return new WriteOptions(OptionalLong.of(expected), Optional.empty(), Optional.empty());
   }
 
-  /** Returns the same condition with a time to live. */
+  /** Returns a copy with a time to live. */
   public WriteOptions expiringIn(Duration life) {
     return new WriteOptions(expected, Optional.of(life), session);
   }

@@ -78,7 +78,7 @@ public final class Report {
   }
 
   /**
-   * Writes each metric as points of time and value. The value is a gauge's mean, or a counter's
+   * Writes each metric as a series of (time, value) points. The value is a gauge's mean, or a counter's
    * growth, within one step.
    */
   public ObjectNode history() {

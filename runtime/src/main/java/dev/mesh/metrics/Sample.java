@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A summary of the readings of a period. The reading of a counter is its growth since the previous
+ * A summary of the metric readings taken during one period. The reading of a counter is its growth since the previous
  * reading.
  *
  * @param firstMillis the time of the first reading, on the wall clock

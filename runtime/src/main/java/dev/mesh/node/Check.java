@@ -5,7 +5,7 @@ import java.util.Optional;
 /**
  * The result of one check by the {@link Doctor}.
  *
- * @param remedy present if something is wrong
+ * @param remedy what the operator should do; empty if nothing is wrong
  */
 public record Check(String subject, String found, Optional<String> remedy) {
   static Check of(String subject, boolean isRight, String found, String remedy) {

@@ -19,13 +19,13 @@ import org.apache.pekko.cluster.MemberStatus;
  * work several times a second.
  *
  * <p>This actor is a child of the cluster's core, which handles the requests. These requests are
- * internal to Pekko; without them, the cluster would only be slower.
+ * internal to Pekko; if Pekko ignored them, the cluster would still work, but more slowly.
  */
 final class ClusterPace extends AbstractActorWithTimers {
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
   /**
-   * The number of rounds after a change. By then, a mesh of any usual size has heard of the change.
+   * The minimum number of fast rounds after a membership change. By then, a mesh of any usual size has heard of the change.
    */
   private static final int ROUNDS_AFTER_CHANGE = 20;
 

@@ -42,7 +42,7 @@ public final class Doctor {
   private static final double SLOW_SYNC_MILLIS = 50;
   private static final int MIB = 1 << 20;
 
-  /** A machine without a clock battery may start in 1970. */
+  /** The earliest plausible time. A machine without a clock battery may start in 1970. */
   private static final Instant EARLIEST = Instant.parse("2026-01-01T00:00:00Z");
 
   private final Config config;
@@ -50,7 +50,7 @@ public final class Doctor {
   private final String bindHost;
 
   /**
-   * @param given from {@link MeshNode#configuration}
+   * @param given the configuration from {@link MeshNode#configuration}
    * @throws com.typesafe.config.ConfigException if a peer would refuse these settings
    */
   public Doctor(Config given) {
@@ -214,7 +214,7 @@ public final class Doctor {
   /**
    * Checks the seeds. For a new peer, the check listens on the peer's configured port, so an answer
    * proves that connections work in both directions. If the peer has run before, the check does not
-   * use that port, because the peer may restart at any moment.
+   * use that port, because the peer may restart and need the port at any moment.
    */
   private List<Check> examineSeeds() {
     if (otherSeeds().isEmpty()) {

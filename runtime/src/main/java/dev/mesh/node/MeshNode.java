@@ -86,7 +86,7 @@ public final class MeshNode implements AutoCloseable {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
 
-  /** Changes if the peer was removed from the registry and joins again as a new peer. */
+  /** The id of this peer. The id changes if the peer was removed from the registry and joins again as a new peer. */
   private volatile PeerId self;
 
   private volatile Mesh mesh; // null while there is no actor system
@@ -112,8 +112,7 @@ public final class MeshNode implements AutoCloseable {
   }
 
   /**
-   * Returns the configuration of a node: {@code overrides} over {@code mesh-node.conf} over the
-   * defaults.
+   * Returns the configuration of a node. The order of precedence is {@code overrides}, then {@code mesh-node.conf}, then the defaults.
    */
   public static Config configuration(Config overrides) {
     return MutualTls.applyTo(
@@ -128,7 +127,7 @@ public final class MeshNode implements AutoCloseable {
    * Starts a peer. Returns when its HTTP server answers; the peer may still be looking for its
    * mesh.
    *
-   * @param given from {@link #configuration}
+   * @param given the configuration from {@link #configuration}
    * @throws NodeException if the configuration, the data folder or a port cannot be used
    */
   public static MeshNode start(Config given) {

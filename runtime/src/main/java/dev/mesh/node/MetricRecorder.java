@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 final class MetricRecorder {
-  /** The file in the data folder that gets a report when the peer stops. */
+  /** The file in the data folder to which the peer writes a report when it stops. */
   static final String LAST_REPORT = "last-report.json";
 
   static final Duration LAST_REPORT_TIMEOUT = Duration.ofSeconds(5);

@@ -25,8 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the start of this peer and the beginning and end of jobs in the shared memory, and runs
- * the operator's {@link Hook}s for them. Thread-safe.
+ * Writes a record to the shared memory when this peer starts, and when a job begins or ends. Also runs the operator's {@link Hook}s for these events. Thread-safe.
  */
 final class Milestones implements JobApi {
   private static final Logger LOG = LoggerFactory.getLogger(Milestones.class);
@@ -37,7 +36,7 @@ final class Milestones implements JobApi {
   private static final int MAX_JOB_CALLS = 16;
 
   /**
-   * Jobs leave no records while the memory is fuller than this, so that the records never crowd out
+   * Jobs are not recorded while more than this fraction of the shared memory is in use, so that the records never crowd out
    * users' data.
    */
   private static final double MAX_MEMORY_SHARE = 0.5;

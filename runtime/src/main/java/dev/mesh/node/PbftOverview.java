@@ -32,7 +32,7 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
     return all;
   }
 
-  /** Returns how many more replicas the weakest group can lose. */
+  /** Returns how many more replicas can fail in the group with the smallest margin. */
   OptionalInt tolerance() {
     return running().values().stream().mapToInt(it -> it.tolerance(evidence.knownFaulty())).min();
   }

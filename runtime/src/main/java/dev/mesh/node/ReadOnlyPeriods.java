@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Counts the periods in which a peer was read-only, and changes of leaders, from the peer's events.
+ * Uses a peer's events to count its read-only periods and the leader changes in its groups.
  * Thread-safe.
  */
 public final class ReadOnlyPeriods {

@@ -17,14 +17,13 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
 /**
- * An immediate run of the leader balancing and the neighbour search. It gives each group its
- * planned leader, and looks for this peer's missing neighbours.
+ * An immediate run of the leader balancing and the neighbour search. The run transfers each group's leadership to the planned leader, and looks for this peer's missing neighbours.
  */
 record Rewiring(Mesh mesh, GroupOperations groups) {
   /** How long new neighbours may take to answer. */
   private static final long ANSWER_MILLIS = 500;
 
-  /** Returns a sentence for each change. */
+  /** Runs both steps, and returns a one-sentence description of each change. */
   CompletionStage<List<String>> run() {
     List<PeerId> before = mesh.state().neighbours();
     mesh.system().eventStream().tell(new EventStream.Publish<>(new OverlayActor.Search()));

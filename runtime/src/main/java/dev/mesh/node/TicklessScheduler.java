@@ -107,7 +107,7 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     }
   }
 
-  /** Returns how long a repeated timer that fires at {@code nowNanos} waits until its next run. */
+  /** Returns the delay until the next run of a repeated timer, given that the timer fires at {@code nowNanos}. */
   static long nextDelayNanos(long nowNanos, long intervalNanos) {
     return intervalNanos > MAX_ALIGNED_NANOS
         ? intervalNanos

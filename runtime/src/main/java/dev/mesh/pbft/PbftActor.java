@@ -77,7 +77,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
    */
   private final Deque<Propose> queued = new ArrayDeque<>();
 
-  /** The messages that leave together, once the mailbox has been read up to the next FLUSH. */
+  /** The outgoing messages, which are sent as one batch when the actor processes the next FLUSH. */
   private final List<PbftEffect.Send> unsent = new ArrayList<>();
 
   static Behavior<Command> create(PbftGroup group, ClientTable.Machine machine) {

@@ -115,7 +115,7 @@ public final class PbftGroup {
             Reason.UNAVAILABLE, why + ", and the command was not sent; try again");
   }
 
-  /** Checks a message, and keeps an invalid one as evidence. */
+  /** Checks a message. An invalid message is kept as evidence against its sender. */
   PbftMessage verify(PeerId from, Bytes bytes) {
     try {
       PbftMessage message = PbftCodec.decode(bytes);

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * This participant's keys, connections and pBFT groups. They end with the actor system.
+ * This participant's keys, connections and pBFT groups. The connections and groups stop when the actor system terminates.
  * Thread-safe.
  */
 public final class PbftService {
@@ -50,7 +50,7 @@ public final class PbftService {
   private final Map<String, PbftGroup> groups = new TreeMap<>();
 
   /**
-   * Checks this participant's key and connects. Waits for the disk.
+   * Checks this participant's key and connects to the replicas. Blocks on disk I/O.
    *
    * @param incarnation the time of this start in milliseconds; greater than that of all earlier
    *     starts
@@ -112,8 +112,7 @@ public final class PbftService {
   }
 
   /**
-   * Joins a group: as a replica if the trust list names this participant as a replica, and as a
-   * client in any case.
+   * Joins a group as a client. Also runs a replica if the trust list names this participant as a replica.
    *
    * @throws IllegalArgumentException if the name is invalid or taken
    */

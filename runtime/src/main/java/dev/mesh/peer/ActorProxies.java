@@ -10,7 +10,7 @@ import dev.mesh.peer.protocols.OverlayActor;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The proxies of those {@link PeerActor}s that start only after this peer's first hello. Other
+ * The proxies of those {@link PeerActor}s that start only after this peer's first hello (its discovery message). Other
  * peers can send messages to a proxy before its actor has started.
  */
 record ActorProxies(

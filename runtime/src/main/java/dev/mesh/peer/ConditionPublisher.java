@@ -10,8 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides and publishes this peer's condition: starting until it serves tasks, and then normal or
- * read-only depending on the verdict of the partition judge. Used by the guardian's thread.
+ * Decides and publishes this peer's condition. The mode is "starting" until the peer serves tasks. After that, the mode is "normal" or "read-only", depending on the verdict of the partition judge. Used by the guardian's thread.
  */
 final class ConditionPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(ConditionPublisher.class);
@@ -28,7 +27,7 @@ final class ConditionPublisher {
     this.published = peer.state().condition();
   }
 
-  /** Shows what discovery waits for, until this peer serves. */
+  /** Publishes what discovery is waiting for, as long as this peer is still starting. */
   void onDiscoveryStatus(String status) {
     discoveryStatus = status;
     if (!serving && published.mode() == PeerMode.STARTING) {

@@ -23,9 +23,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Takes this peer out of the mesh. Asks group 0 to record that the peer leaves, then waits until
- * the peer is removed from the registry: other peers hold its replicas then. Gives up if too few
- * other peers are in reach to take over the replicas. There is no time limit here; the caller has
- * one.
+ * the peer is removed from the registry. By then, other peers have taken over its replicas. Gives up if too few
+ * other peers are reachable to take over the replicas. This actor has no time limit; the caller enforces one.
  */
 final class Decommission extends AbstractBehavior<Decommission.Command> {
   private static final Duration CHECK_EVERY = Duration.ofMillis(200);
@@ -120,7 +119,7 @@ final class Decommission extends AbstractBehavior<Decommission.Command> {
   }
 
   /**
-   * Returns what blocks the hand-over; empty while this peer leads a group, because it can still
+   * Returns what blocks the hand-over of the replicas. Returns empty while this peer leads a group, because the peer can still
    * make progress by giving up the leadership.
    */
   private Optional<String> obstacle(Directory directory) {

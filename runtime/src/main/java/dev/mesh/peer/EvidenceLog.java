@@ -34,8 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the latest offence of each kind for each accused peer on disk, gossips it, and lowers the
- * peer's reputation. An offence that another peer reports counts only if its proof is valid.
+ * Records offences (protocol violations) of peers. For each accused peer, the latest offence of each kind is stored on disk and spread by gossip. An offence lowers the accused peer's reputation. An offence that another peer reports counts only if its proof is valid.
  * Thread-safe.
  */
 public final class EvidenceLog {
@@ -80,7 +79,7 @@ public final class EvidenceLog {
     reputation = recorder;
   }
 
-  /** Begins to check the proofs of equivocation that gossip brings. */
+  /** Begins to check the proofs of equivocation that arrive by gossip. */
   void checkProofsWith(Signatures keys) {
     gossip.subscribe(
         PREFIX,

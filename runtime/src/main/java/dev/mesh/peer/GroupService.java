@@ -106,10 +106,9 @@ final class GroupService {
   }
 
   /**
-   * Starts the actors as children of {@code guardian}, which watches the vital ones.
+   * Starts the actors as children of {@code guardian}. The guardian watches the directory actor and the replica manager.
    *
-   * @throws IllegalStateException if this peer is configured with another number of groups than its
-   *     mesh has
+   * @throws IllegalStateException if the configured number of groups differs from the number in the mesh
    */
   void start(ActorContext<?> guardian) {
     Directory latest = metadata.directory().orElseGet(this::initialDirectory);
@@ -302,7 +301,7 @@ final class GroupService {
     return state.groupsLed().containsKey(GroupId.META);
   }
 
-  /** Called by the directory actor, whose thread may wait for the disk. */
+  /** Handles a newer directory. Called by the directory actor, whose thread may block on disk I/O. */
   private void updateDirectory(Directory latest) {
     checkNumberOfGroups(latest);
     metadata.save(latest);

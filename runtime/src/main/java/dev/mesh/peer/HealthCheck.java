@@ -28,8 +28,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** Asks all peers and replicas for their condition, and finds out what is wrong. Thread-safe. */
 public final class HealthCheck {
   /**
-   * A voter that lacks more than this many log entries counts as behind. Under load, a few are
-   * always missing.
+   * A voter that lacks more than this many log entries counts as behind. Under load, a few entries are always missing.
    */
   private static final long MAX_LAG = 1000;
 
@@ -40,7 +39,7 @@ public final class HealthCheck {
   private final Duration timeout;
 
   /**
-   * @param timeout for the answer of a peer
+   * @param timeout how long to wait for the answer of a peer
    */
   HealthCheck(
       OpenCalls calls,

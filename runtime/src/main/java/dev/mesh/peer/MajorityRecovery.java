@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Continues the mesh after a majority of its peers is lost for good. This peer starts a new
- * generation of the mesh without the lost peers; the other survivors hear of it and follow ({@link
+ * generation of the mesh without the lost peers; the other survivors learn of the new generation and join it ({@link
  * dev.mesh.protocols.discovery.Discovery.Effect.FollowGeneration}). Thread-safe.
  */
 public final class MajorityRecovery {

@@ -23,7 +23,7 @@ import java.util.stream.LongStream;
  * reference.conf} explains each value, and {@link #of} checks it.
  *
  * @param peerName the first part of the id that a new peer gets
- * @param capabilities what this peer offers to tasks that ask for it
+ * @param capabilities the capabilities of this peer, which tasks can require
  * @param seeds host:port of the first contacts
  */
 public record MeshSettings(
@@ -38,7 +38,7 @@ public record MeshSettings(
   private static final Pattern HOST_PORT = Pattern.compile("[^\\s:/@]+:\\d{1,5}");
   private static final String FRAME_SIZE = "pekko.remote.artery.advanced.maximum-frame-size";
 
-  /** Bytes of a frame for headers, names and numbers, beside the payload. */
+  /** The bytes that a frame needs for headers, names and numbers, in addition to the payload. */
   private static final long FRAME_OVERHEAD = 64 * 1024;
 
   /**
@@ -52,7 +52,7 @@ public record MeshSettings(
   /**
    * Reads and checks the section {@code mesh} of {@code root}.
    *
-   * @throws ConfigException if a value is out of bounds, with its key and a remedy
+   * @throws ConfigException if a value is out of bounds; the message names the key and a remedy
    */
   public static MeshSettings of(Config root) {
     CheckedConfig.refuseUnknownKeys(root, "mesh");
@@ -98,11 +98,10 @@ public record MeshSettings(
   }
 
   /**
-   * Checks that the largest message of the mesh fits in a frame of Pekko's remoting, which drops
-   * larger ones.
+   * Checks that the largest message of the mesh fits in a frame of Pekko's remoting, which drops larger messages.
    *
    * @param root the configuration of the actor system
-   * @throws ConfigException if it does not, with the size that is needed
+   * @throws ConfigException if the frames are too small; the error states the required size
    */
   public void checkFrameSize(Config root) {
     GroupSettings group = replication.group();

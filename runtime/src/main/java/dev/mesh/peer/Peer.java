@@ -34,7 +34,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.Props;
 
 /**
- * The peer that runs in an actor system: a Pekko extension that starts it and gives access to its
+ * The peer that runs in an actor system: a Pekko extension that starts the peer and gives access to its
  * parts. Applications use {@code dev.mesh.Mesh}; the node uses this class, too. Thread-safe.
  */
 public final class Peer implements Extension {
@@ -46,7 +46,7 @@ public final class Peer implements Extension {
         }
       };
 
-  /** How long the end of the actor system waits for other peers to take over leaderships. */
+  /** How long the shutdown of the actor system waits for other peers to take over leaderships. */
   private static final long RETIRE_MILLIS = 1000;
 
   private final OpenCalls calls;
@@ -154,7 +154,7 @@ public final class Peer implements Extension {
   }
 
   /**
-   * Returns the peer of an actor system. The first call starts it and opens its store.
+   * Returns the peer of an actor system. The first call starts the peer and opens its store.
    *
    * @throws com.typesafe.config.ConfigException if a setting is out of bounds
    * @throws dev.mesh.persistence.store.StoreException if the data folder cannot be used
@@ -204,7 +204,7 @@ public final class Peer implements Extension {
     return decisions;
   }
 
-  /** Returns this peer's part in pBFT; empty without a trust list. */
+  /** Returns this peer's pBFT service; empty if no trust list is configured. */
   public Optional<PbftService> pbft() {
     return pbft;
   }

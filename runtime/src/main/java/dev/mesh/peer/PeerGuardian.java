@@ -65,8 +65,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   /**
    * Takes this peer out of the mesh for good.
    *
-   * @param outcome completes empty when others hold this peer's replicas and it is no longer
-   *     registered, or with the reason why it cannot leave
+   * @param outcome completes empty when other peers have taken over the replicas and this peer is no longer registered. If this peer cannot leave, completes with the reason
    */
   record Leave(CompletableFuture<Optional<String>> outcome) implements Command {}
 
@@ -355,7 +354,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   }
 
   /**
-   * Lists one task to see whether the ledger answers. This peer reports normal mode only after the
+   * Lists one task to see whether the task ledger answers. This peer reports normal mode only after the
    * ledger has answered.
    */
   private void askLedger(Tasks ledger) {
@@ -380,7 +379,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   }
 
   /**
-   * Returns the live, failed and stopped workers; a worker has its peer's incarnation. Thread-safe.
+   * Returns the live, failed and stopped workers. A worker has the same incarnation number as its peer. Thread-safe.
    */
   private WorkerLiveness workerLiveness() {
     Map<PeerId, Long> live = members.incarnations();

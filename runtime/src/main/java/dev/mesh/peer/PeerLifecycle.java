@@ -6,8 +6,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The milestones of a peer in one actor system: it serves, it leaves, it fails, or it needs another
- * actor system. Thread-safe. Its futures may never complete, so callers outside get them through
- * {@link dev.mesh.persistence.OpenCalls}.
+ * actor system. Thread-safe. The futures of this class may never complete. External callers therefore get them through {@link dev.mesh.persistence.OpenCalls}, which fails open calls when the actor system ends.
  */
 public final class PeerLifecycle {
   private final CompletableFuture<Tasks> ready = new CompletableFuture<>();
@@ -16,7 +15,7 @@ public final class PeerLifecycle {
   private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
   private volatile Optional<OperatorServices> operatorServices = Optional.empty();
 
-  /** Completes when the peer is a member of its mesh and serves tasks; fails if it never can. */
+  /** Completes when the peer is a member of its mesh and serves tasks; fails if the peer can never become ready. */
   public CompletableFuture<Tasks> ready() {
     return ready;
   }
@@ -33,12 +32,12 @@ public final class PeerLifecycle {
     return left;
   }
 
-  /** Completes, with the reason, when this actor system can never be a member again. */
+  /** Completes, with the reason, when this actor system can never be a cluster member again. */
   public CompletableFuture<String> systemObsolete() {
     return systemObsolete;
   }
 
-  /** Completes, with the cause, when only a new process can help, as after a storage failure. */
+  /** Completes, with the cause, when the process must be restarted, for example after a storage failure. */
   public CompletableFuture<Throwable> failed() {
     return failed;
   }

@@ -19,7 +19,7 @@ import org.apache.pekko.coordination.lease.LeaseSettings;
 
 /**
  * Pekko's lease {@code mesh.coordination.lease}, for cluster singletons, shards and the split brain
- * resolver. The lease is a lock of the mesh, held by this peer's session. Thread-safe.
+ * resolver. The lease is a lock of the mesh, held by this peer's lock session. Thread-safe.
  */
 public final class PekkoLease extends org.apache.pekko.coordination.lease.javadsl.Lease {
   private static final int MAX_READABLE_NAME = 160;
@@ -45,8 +45,8 @@ public final class PekkoLease extends org.apache.pekko.coordination.lease.javads
         CompletableFuture.supplyAsync(
             () -> Peer.get(system), system.dispatchers().lookup(DispatcherSelector.blocking()));
     this.lock = peer.thenApply(it -> it.locks().ownLocks().lock(lockName(settings.leaseName())));
-    // The first session creates the Raft group for locks. During a partition, that would be too
-    // late.
+    // Open the session now, because the first session creates the Raft group for locks.
+    // When the split brain resolver needs the lease, it is too late to create that group.
     peer.thenCompose(it -> it.lifecycle().ready().thenCompose(ready -> it.locks().ownSession()));
   }
 

@@ -60,8 +60,7 @@ final class TaskService {
   private static final long MAX_HELD_BYTES = 64L << 20;
 
   /**
-   * How often this peer adapts its standing bid (its permanent offer to run tasks) to the free
-   * processor time and heap, and drops old tasks.
+   * How often this peer drops old tasks and updates its standing bid (its permanent offer to run tasks). The bid depends on the free processor time and heap.
    */
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
 
@@ -135,7 +134,7 @@ final class TaskService {
   }
 
   /**
-   * Returns the channel for messages between the ledger and workers, which uses the streams between
+   * Returns the channel for messages between the ledger and workers. The channel uses the streams between
    * replicas.
    */
   ServiceMessages messages() {
@@ -194,8 +193,7 @@ final class TaskService {
   }
 
   /**
-   * Updates the hash ring, which depends on the registered peers, and the standing bid, which
-   * depends on whether this peer is drained.
+   * Updates the hash ring and the standing bid. The ring depends on the registered peers, and the bid depends on whether this peer is drained.
    */
   void onDirectoryChanged() {
     updateOffer();

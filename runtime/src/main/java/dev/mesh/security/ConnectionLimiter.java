@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   /**
-   * The number of connections that an address may open at once. Several peers may share an address.
+   * The number of connections that an address may open in one burst. Several peers may share an address.
    */
   static final int BURST = 64;
 
@@ -37,7 +37,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    */
   private static final int MAX_ADDRESSES = 10_000;
 
-  /** The connections of one address, as a token bucket. */
+  /** A token bucket that limits the connections of one address. */
   static final class Allowance {
     private final AtomicInteger open = new AtomicInteger();
 

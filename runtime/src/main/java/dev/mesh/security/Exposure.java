@@ -8,8 +8,7 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rule that a launched peer without keys listens only on loopback addresses, unless told
- * otherwise.
+ * Checks that a peer without TLS keys listens only on loopback addresses. The option {@code --insecure} turns this check off.
  */
 public final class Exposure {
   private static final String INSECURE = "mesh.security.insecure";

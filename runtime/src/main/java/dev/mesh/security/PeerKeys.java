@@ -22,7 +22,7 @@ import javax.net.ssl.SSLEngine;
 
 /**
  * The key file of a running peer. When the file changes, new connections use the new certificate,
- * and open connections go on. If the new file is unusable, the old keys stay in use. Thread-safe.
+ * and existing connections stay open. If the new file is unusable, the old keys stay in use. Thread-safe.
  */
 public final class PeerKeys {
   public static final String SETTING = "mesh.security.keys";
@@ -30,8 +30,7 @@ public final class PeerKeys {
   private static final Duration WARN_BEFORE = Duration.ofDays(14);
 
   /**
-   * All users of a file share one object, so that they agree on the keys in use, even across actor
-   * systems.
+   * One shared instance for each key file, so that all actor systems in this JVM use the same version of the keys.
    */
   private static final Map<Path, PeerKeys> IN_USE = new ConcurrentHashMap<>();
 

@@ -28,16 +28,16 @@ public interface Replicated {
   CompletionStage<Bytes> propose(Bytes command);
 
   /**
-   * Asks the machine, linearizably: the answer reflects every command that was acknowledged before
+   * Runs a linearizable query on the machine: the answer reflects every command that was acknowledged before
    * this call, at any peer. Fails with {@link IllegalArgumentException} if the machine cannot
    * answer.
    */
   CompletionStage<Bytes> read(Bytes query);
 
-  /** Asks the nearest replica for its present state, which may lag behind. */
+  /** Runs a query on the nearest replica, whose state may be out of date. */
   CompletionStage<Bytes> readStale(Bytes query);
 
-  /** Returns whether this peer's replica believes that it leads. Another may lead by now. */
+  /** Returns whether this peer's replica believes that it leads. Another replica may lead by now. */
   boolean isLeader();
 
   /**

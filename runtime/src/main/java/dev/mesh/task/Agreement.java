@@ -5,7 +5,7 @@ package dev.mesh.task;
  * of them return exactly the same bytes.
  *
  * @param of the number of different peers that run the task, 2 to 9
- * @param matching the number of equal results that are needed; more than half
+ * @param matching the number of equal results that are needed; must be a majority of those peers
  */
 public record Agreement(int of, int matching) {
   /**

@@ -9,6 +9,6 @@ import java.util.List;
  * @param output the end of the text that the handler has passed to {@link TaskContext#print}
  */
 public record RunningHandler(List<String> stack, String output) {
-  /** The answer about a handler that is not running, or whose peer is silent. */
+  /** The value for a handler that is not running, or whose peer does not answer. */
   public static final RunningHandler NONE = new RunningHandler(List.of(), "");
 }

@@ -57,11 +57,10 @@ public record Task(
 
   /** How the mesh chooses the peer that runs a task. */
   public enum Placement {
-    /** The peer with the best score of capabilities, free capacity, past results and resources. */
+    /** The peer with the best score, which is based on capabilities, free capacity, past results and resources. */
     AUCTION,
     /**
-     * The owner of the task's id on a hash ring; the next one on the ring if that peer cannot run
-     * it.
+     * The peer that owns the task's id on a hash ring. If the owner cannot run the task, the next peer on the ring is chosen.
      */
     HASH,
     /** The peer that offers the largest share of the capabilities that the task needs. */
@@ -71,7 +70,7 @@ public record Task(
   /**
    * Which peer may run a task.
    *
-   * @param capabilities at most {@value #MAX_CAPABILITIES}. A peer can run the task if it offers at
+   * @param capabilities the capabilities that the task needs, at most {@value #MAX_CAPABILITIES}. A peer can run the task if it offers at
    *     least 70 % of them. {@code gpu:3} counts three times, {@code gpu:required} must be offered,
    *     and {@code gpu:preferred} only raises a peer's score
    * @param placement how the mesh chooses that peer
@@ -87,9 +86,9 @@ public record Task(
         new PeerChoice(List.of(), Placement.AUCTION, List.of(), Optional.empty());
 
     /**
-     * Checks every part.
+     * Validates all components.
      *
-     * @throws InvalidTaskException if a name is wrong, or if there are too many
+     * @throws InvalidTaskException if a name is invalid, or if there are too many capabilities or avoided peers
      */
     public PeerChoice {
       capabilities = List.copyOf(capabilities);
@@ -116,7 +115,7 @@ public record Task(
     private static final Timing ANY = new Timing(Optional.empty(), Optional.empty());
 
     /**
-     * Checks every part.
+     * Validates all components.
      *
      * @throws InvalidTaskException if a time is before 1970 or after 9999
      */
@@ -140,16 +139,16 @@ public record Task(
    * @param key a name of your choice: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    * @param max how many of these tasks may run at the same time, or start within {@code per}; at
    *     least 1
-   * @param per 100 ms to one day; empty to limit the running tasks
+   * @param per the period of a rate limit, 100 ms to one day; if empty, {@code max} limits how many tasks run at the same time
    */
   public record Limit(String key, int max, Optional<Duration> per) {
     private static final Duration SHORTEST = Duration.ofMillis(100);
     private static final Duration LONGEST = Duration.ofDays(1);
 
     /**
-     * Checks every part.
+     * Validates all components.
      *
-     * @throws InvalidTaskException with the wrong value and its bounds
+     * @throws InvalidTaskException if a value is invalid; the message gives the value and its bounds
      */
     public Limit {
       checkName("limit", key);
@@ -162,9 +161,9 @@ public record Task(
   }
 
   /**
-   * Checks every part.
+   * Validates all components.
    *
-   * @throws InvalidTaskException with the wrong value and its bounds
+   * @throws InvalidTaskException if a value is invalid; the message gives the value and its bounds
    */
   public Task {
     checkId(id);
@@ -228,7 +227,7 @@ public record Task(
   }
 
   /**
-   * Lets {@code of} different peers run the task, and accepts a result once {@code matching} of
+   * Runs the task at several different peers ({@code of} is their number), and accepts a result once {@code matching} of
    * these peers have returned it.
    */
   public Task agree(int of, int matching) {
@@ -261,8 +260,8 @@ public record Task(
   }
 
   /**
-   * Lets the task wait until others have completed. If one of them fails, expires or is cancelled,
-   * this task fails without a run.
+   * Makes the task wait until other tasks have completed. If one of them fails, expires or is cancelled,
+   * this task fails without running.
    *
    * @param ids tasks that were submitted before this one
    */
@@ -270,7 +269,7 @@ public record Task(
     return after(List.of(ids), false);
   }
 
-  /** Lets the task wait until others have ended, and then run even if they have failed. */
+  /** Makes the task wait until other tasks have ended, and then run even if they have failed. */
   public Task afterAny(String... ids) {
     return after(List.of(ids), true);
   }
@@ -303,7 +302,7 @@ public record Task(
   }
 
   /**
-   * Lets the mesh call a URL when the task has ended, with its id and status. The call is repeated
+   * Makes the mesh post the task's id and status to a URL when the task has ended. The call is repeated
    * until the URL answers with a status of 200 to 299. {@code mesh.tasks.notify} has the hosts that
    * peers may call.
    */
@@ -312,7 +311,7 @@ public record Task(
   }
 
   /**
-   * Makes the task's spans children of a span, given in the form of W3C Trace Context. The default
+   * Sets the parent of the task's tracing spans, in the W3C Trace Context format. The default
    * is OpenTelemetry's current span at the submission.
    */
   public Task traceparent(String value) {

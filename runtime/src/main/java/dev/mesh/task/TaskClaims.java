@@ -9,16 +9,14 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lets programs outside the mesh run its tasks, whatever language they are written in. A program
- * holds its tasks under a session, which its calls renew. When the session ends, the mesh awards
- * the tasks again. Each award has a fencing token; calls with an older token fail with {@code
+ * Lets programs outside the mesh run its tasks, whatever language they are written in. A program claims (takes) tasks and holds them under a session. The program's calls renew that session. When the session ends, the mesh assigns the tasks again. Each assignment has a fencing token; calls with an older token fail with {@code
  * CONFLICT}. Thread-safe.
  */
 public interface TaskClaims {
   int MAX_READY = 50;
 
   /**
-   * Asks for waiting tasks. Of several programs that ask for the same task, one gets it. The stage
+   * Asks for waiting tasks. If several programs ask for the same task, only one gets it. The stage
    * completes with an empty list if no task comes in time.
    */
   CompletionStage<List<Claimed>> claim(Claim claim);
@@ -55,8 +53,8 @@ public interface TaskClaims {
    * A request for tasks.
    *
    * @param worker the name of the program: 1 to 100 characters of {@code [A-Za-z0-9._-]}
-   * @param kinds the kinds that it can run
-   * @param capabilities the capabilities that it has
+   * @param kinds the kinds of tasks that the program can run
+   * @param capabilities the capabilities that the program has
    * @param task the id of one specific task to claim, whatever its kind; such a claim does not
    *     wait. A session that holds the task gets it again, with the same token
    * @param max the maximum number of tasks to get, 1 to {@value #MAX_TASKS}
@@ -79,9 +77,9 @@ public interface TaskClaims {
     private static final Duration MAX_LEASE = Duration.ofHours(1);
 
     /**
-     * Checks every part.
+     * Validates all components.
      *
-     * @throws InvalidTaskException with the wrong value and its bounds
+     * @throws InvalidTaskException if a value is invalid; the message gives the value and its bounds
      */
     public Claim {
       Task.checkWorker(worker);

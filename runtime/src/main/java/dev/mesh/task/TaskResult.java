@@ -6,7 +6,7 @@ import dev.mesh.protocols.PeerId;
 import java.util.Optional;
 
 /**
- * The result of a completed task. A task has at most one.
+ * The result of a completed task. A task has at most one result.
  *
  * @param peer the peer that ran the task
  * @param attempt the number of the attempt, from 1

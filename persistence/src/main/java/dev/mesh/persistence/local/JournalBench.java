@@ -28,8 +28,8 @@ public final class JournalBench {
   /**
    * The load to generate.
    *
-   * @param actors persistent actors, each with one write under way
-   * @param eventsPerWrite events in each atomic write
+   * @param actors the number of persistent actors, each with one write under way
+   * @param eventsPerWrite the number of events in each atomic write
    * @param payloadBytes size of an event
    */
   public record Load(int actors, int eventsPerWrite, int payloadBytes, Duration duration) {
@@ -85,13 +85,13 @@ public final class JournalBench {
     }
   }
 
-  /** Measures {@code outstanding} actors that write one event at a time. */
+  /** Runs the benchmark with {@code outstanding} actors, each of which writes one event at a time. */
   public static Result run(Path dir, int outstanding, int payloadBytes, Duration duration) {
     return run(dir, new Load(outstanding, 1, payloadBytes, duration));
   }
 
   /**
-   * Runs on a store in {@code dir}, which must not be in use, and leaves the events there.
+   * Runs the benchmark on a store in {@code dir}, which must not be in use, and leaves the events there.
    *
    * @throws StoreException if the store cannot be opened
    * @throws java.util.concurrent.CompletionException if a write fails

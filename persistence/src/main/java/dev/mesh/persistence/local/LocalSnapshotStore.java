@@ -81,7 +81,7 @@ public final class LocalSnapshotStore extends SnapshotStore {
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
     String id = metadata.persistenceId();
     long number = metadata.sequenceNr();
-    long timestamp = metadata.timestamp(); // 0 matches any
+    long timestamp = metadata.timestamp(); // 0 matches any timestamp
     return blocking(
         () ->
             records()

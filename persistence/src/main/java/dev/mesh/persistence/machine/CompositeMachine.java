@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /**
  * A state machine that consists of several {@link MachinePart}s in one store. The first byte of a
- * command or query names the part it is for. All changes of a log entry, whatever the part, are
+ * command or query names the part it is for. The changes that a log entry makes to all parts are
  * written in one batch together with the entry's index.
  *
  * <p>A command for any part can be sent in a session, see {@link SessionedLog}. It is then applied
@@ -44,9 +44,9 @@ public final class CompositeMachine extends StoredMachine {
   }
 
   /**
-   * Opens the state of a group. It is empty at first.
+   * Opens the state of a group. The state of a new group is empty.
    *
-   * @param reads runs queries, which read from disk
+   * @param reads the executor for queries, which read from disk
    * @param parts constructors of the parts; all parts share the given store. Part number 2 is
    *     reserved for sessions.
    */

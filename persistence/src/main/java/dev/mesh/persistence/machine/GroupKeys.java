@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Where the state of a group lies in {@link Keyspace#MACHINE}. Each key consists of the group (2
+ * Builds the keys under which the state of a group is stored in {@link Keyspace#MACHINE}. Each key consists of the group (2
  * bytes), the generation (4 bytes) and the key that the state machine has chosen.
  *
  * <p>A generation is a numbered copy of the group's state, and one generation is current. A
@@ -45,7 +45,7 @@ final class GroupKeys {
     return key(group, generation, EMPTY);
   }
 
-  /** Returns a key after all generations of a group. */
+  /** Returns a key that sorts after the keys of all generations of a group. */
   static byte[] end(GroupId group) {
     return ByteBuffer.allocate(PREFIX_BYTES + 1)
         .putShort((short) group.value())

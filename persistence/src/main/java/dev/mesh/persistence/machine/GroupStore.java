@@ -25,7 +25,7 @@ public final class GroupStore {
   private final OrderedWrites writes;
   private long appliedIndex;
   private GroupPointer pointer;
-  private StagedState staged; // the latest one; null before the first
+  private StagedState staged; // the most recently staged state, or null
 
   private GroupStore(Store store, GroupId group, int format) {
     this.store = store;
@@ -39,7 +39,7 @@ public final class GroupStore {
   }
 
   /**
-   * Opens the state of a group. It is empty at first. Deletes what an unfinished installation of a
+   * Opens the state of a group. The state of a new group is empty. Deletes what an unfinished installation of a
    * snapshot has left behind.
    *
    * @param format the format version of the machine's values
@@ -75,7 +75,7 @@ public final class GroupStore {
   /**
    * Queues the changes of the entry at {@code index}.
    *
-   * @return the number of this write; the changes are readable once {@link #lastWritten} reaches it
+   * @return the number of this write; the changes are readable once {@link #lastWritten} reaches this number
    */
   public long commit(long index, GroupChanges changes) {
     if (index != appliedIndex + 1) {
@@ -85,7 +85,7 @@ public final class GroupStore {
     return commitUpTo(index, changes);
   }
 
-  /** Queues the changes of all entries up to {@code index}, as {@link #commit} does for one. */
+  /** Queues the changes of all entries up to {@code index}, as {@link #commit} does for a single entry. */
   public long commitUpTo(long index, GroupChanges changes) {
     Batch batch = changes.batch();
     putAppliedIndex(index, pointer.generation(), batch);
@@ -139,15 +139,13 @@ public final class GroupStore {
   /**
    * Begins to install a snapshot from another peer.
    *
-   * @param afterSwitch a function that {@link SnapshotWriter#finish} calls synchronously. The
-   *     argument is a stage that completes when the snapshot has become the group's state. The
-   *     result is a stage that completes when the machine has read the new state.
+   * @param afterSwitch a function that {@link SnapshotWriter#finish} calls synchronously. The function receives a stage that completes when the snapshot has become the group's state. The function returns a stage that completes when the machine has read the new state.
    */
   public SnapshotWriter beginInstall(UnaryOperator<CompletionStage<Long>> afterSwitch) {
     return new SnapshotWriter(stage(), format, afterSwitch);
   }
 
-  /** Begins a new state beside the present one. Any state that was staged before is dropped. */
+  /** Begins to write a new state that will replace the current state, see {@link StagedState}. Any state that was staged before is dropped. */
   public StagedState stage() {
     staged = new StagedState(this, group, pointer.generation() + 1, format);
     return staged;
@@ -163,7 +161,7 @@ public final class GroupStore {
     return store.write(batch, Durability.ORDERED);
   }
 
-  /** Returns a batch that deletes everything except the current generation. */
+  /** Returns a batch that deletes all generations (copies of the state, see {@link GroupKeys}) except the current generation. */
   Batch deletionOfOtherGenerations() {
     return new Batch()
         .deleteRange(

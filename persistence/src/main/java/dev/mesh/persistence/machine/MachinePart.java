@@ -19,11 +19,10 @@ public interface MachinePart {
   int number();
 
   /**
-   * Applies one command and returns its answer. Changes go into {@code changes} at once or in
-   * {@link #flush}. A damaged command gets an answer that says so.
+   * Applies one command and returns its answer. The part adds its changes to {@code changes} either now or later in {@link #flush}. A damaged command gets an answer that says so.
    *
    * @param changes the changes of the whole entry, including those of its earlier commands
-   * @throws IllegalStateException if this version does not know the command; this ends the machine
+   * @throws IllegalStateException if this version does not know the command; the machine must then not be used again
    */
   Bytes apply(Bytes command, GroupChanges changes);
 
@@ -34,7 +33,7 @@ public interface MachinePart {
    * Called when the changes of an entry are queued.
    *
    * @param writeNumber the number of the write; its changes are readable once {@link
-   *     GroupStore#lastWritten} reaches it
+   *     GroupStore#lastWritten} reaches this number
    */
   void onCommitted(long writeNumber);
 

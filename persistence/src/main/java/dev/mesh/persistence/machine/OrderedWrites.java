@@ -20,7 +20,7 @@ final class OrderedWrites {
     void write(Batch batch, WriteCallback completion);
   }
 
-  /** A caller that waits for all writes up to a number. */
+  /** A caller that waits for all writes up to {@code writeNumber}. */
   private record Barrier(long writeNumber, CompletableFuture<Void> done) {}
 
   private final Queue queue;
@@ -35,7 +35,7 @@ final class OrderedWrites {
     this.queue = queue;
   }
 
-  /** Queues a batch. Returns the number that {@link #lastWritten} reaches once it is readable. */
+  /** Queues a batch. Returns the number of this write. The batch is readable once {@link #lastWritten} reaches this number. */
   long submit(Batch batch) {
     long writeNumber;
     synchronized (this) {

@@ -29,9 +29,8 @@ sealed interface SessionCommand {
    * Applies a command of another part, unless it was applied before. The answer is an {@link
    * Answer}.
    *
-   * @param sequence numbers the commands of a session, from 1
-   * @param acknowledgedBelow the client has the answers of all commands below this number and will
-   *     not send them again
+   * @param sequence the number of this command in its session, counted from 1
+   * @param acknowledgedBelow a sequence number. The client has received the answers to all commands below this number, and will not send those commands again
    */
   record Run(long session, long sequence, long acknowledgedBelow, Bytes command)
       implements SessionCommand {
@@ -92,7 +91,7 @@ sealed interface SessionCommand {
   /**
    * The answer to {@link Run}.
    *
-   * @param answer given by the part that applied the command; empty unless {@link Status#DONE}
+   * @param answer the answer of the part that applied the command; empty unless the status is {@link Status#DONE}
    */
   record Answer(Status status, Bytes answer) {
     Bytes encode() {

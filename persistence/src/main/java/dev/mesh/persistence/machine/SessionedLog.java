@@ -22,13 +22,13 @@ import java.util.function.Supplier;
  * A {@link ReplicatedLog} that applies each command at most once, even if the underlying log
  * proposes the command again after an unknown outcome. The first command for a group opens a
  * session with that group, and the commands of a session are numbered. If a group has dropped the
- * session, the next command opens another.
+ * session, the next command opens a new session.
  *
  * <p>A command that fails with {@code OUTCOME_UNKNOWN} was applied once or not at all. Thread-safe.
  * No call blocks.
  */
 public final class SessionedLog implements ReplicatedLog {
-  /** The size of the window of sequence numbers, which begins at the oldest unanswered command. */
+  /** The maximum number of commands that a session may send, counted from its oldest unanswered command. */
   private static final int WINDOW = SessionPart.MAX_ANSWERS;
 
   private final Supplier<ReplicatedLog> log;
@@ -37,7 +37,7 @@ public final class SessionedLog implements ReplicatedLog {
   /**
    * Creates a log on top of another one.
    *
-   * @param log returns the other log; called for each command and query
+   * @param log supplies the underlying log; called for each command and query
    */
   public SessionedLog(Supplier<ReplicatedLog> log) {
     this.log = log;

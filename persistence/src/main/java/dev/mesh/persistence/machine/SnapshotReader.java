@@ -7,18 +7,18 @@ import java.util.TreeMap;
 
 /**
  * The state of a machine at one index, read as a stream of chunks with checksums. {@link
- * SnapshotWriter} installs it at another peer; {@link SnapshotStream} describes the format.
+ * SnapshotWriter} installs this state at another peer; {@link SnapshotStream} describes the format.
  *
  * <p>An open reader keeps old data on disk, so close it soon. Reading touches the disk. Not
  * thread-safe.
  */
 public final class SnapshotReader implements AutoCloseable {
-  /** The smallest size that {@link #read} accepts. */
+  /** The smallest chunk size that {@link #read} accepts. */
   static final int MIN_CHUNK_BYTES = 64;
 
   private static final int MAX_POSITIONS = 1024;
 
-  /** One {@link #seek} stops after about this many bytes, which take a millisecond to read. */
+  /** A call of {@link #seek} stops after about this many bytes, which take a millisecond to read. */
   static final int MAX_SOUGHT_BYTES = 1 << 20;
 
   /**
@@ -34,8 +34,8 @@ public final class SnapshotReader implements AutoCloseable {
    * A place in the stream.
    *
    * @param key the row to continue with: empty at the start, null after the last row
-   * @param skip bytes of that row which are already sent
-   * @param rows rows sent in full
+   * @param skip the number of bytes of that row that have already been sent
+   * @param rows the number of rows that have been sent completely
    */
   private record Position(Bytes key, int skip, long rows) {}
 
@@ -59,8 +59,7 @@ public final class SnapshotReader implements AutoCloseable {
   }
 
   /**
-   * Looks for the chunk that begins at {@code offset}, in order to resume a transfer. Another
-   * reader of the same state has sent the earlier chunks. Stops after about 1 MiB, so that the
+   * Looks for the chunk that begins at {@code offset}, in order to resume a transfer that another reader of the same state has begun. Stops after about 1 MiB, so that the
    * thread is soon free for other work.
    *
    * @param maxBytes the size of the chunks, as for {@link #read}
@@ -78,8 +77,7 @@ public final class SnapshotReader implements AutoCloseable {
   }
 
   /**
-   * Reads the chunk that begins at {@code offset}. The offset is 0, the end of an earlier chunk, or
-   * one that {@link #seek} has found. The latest 1,024 chunks can be read again.
+   * Reads the chunk that begins at {@code offset}. The offset must be 0, the end of an earlier chunk, or an offset that {@link #seek} has found. The latest 1,024 chunks can be read again.
    *
    * @param maxBytes the largest size of the chunk, at least {@value #MIN_CHUNK_BYTES}
    * @throws IllegalArgumentException if no known chunk begins at {@code offset}; open a new

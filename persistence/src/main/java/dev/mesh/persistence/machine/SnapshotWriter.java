@@ -52,14 +52,13 @@ public final class SnapshotWriter {
     return complete;
   }
 
-  /** Returns the last entry that the snapshot includes; 0 before the first chunk. */
+  /** Returns the index of the last entry that the snapshot includes; 0 before the first chunk. */
   public long appliedIndex() {
     return appliedIndex;
   }
 
   /**
-   * Stages a chunk. The returned stage completes when the chunk is readable; wait for it before
-   * writing the next chunk, so that only one is held in memory. A chunk that was already staged is
+   * Writes a chunk into the {@link StagedState}. The returned stage completes when the chunk is readable; wait for that before writing the next chunk, so that only one chunk is held in memory. A chunk that was already staged is
    * ignored.
    *
    * @throws SnapshotDamagedException if the chunk is damaged or leaves a gap
@@ -160,10 +159,10 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Makes the snapshot the state of the machine, in one synced write. Until the returned stage
+   * Replaces the state of the machine with the snapshot, in one synced write. Until the returned stage
    * completes, the machine must not be called.
    *
-   * @param metadata is stored with the state, see {@link StateMachine#snapshotMetadata}
+   * @param metadata the metadata to store with the state, see {@link StateMachine#snapshotMetadata}
    * @return the index of the last entry that the snapshot contains
    * @throws SnapshotDamagedException if the snapshot is not complete
    */

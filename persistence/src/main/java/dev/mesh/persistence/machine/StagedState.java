@@ -29,8 +29,7 @@ public final class StagedState {
   }
 
   /**
-   * Writes one key. If the write fails, so does the returned stage, and this staged state is
-   * useless.
+   * Writes one key. If the write fails, the returned {@code CompletionStage} fails, and this staged state can no longer be used.
    *
    * @param key must not be empty
    */
@@ -50,7 +49,7 @@ public final class StagedState {
     return store.switchToStaged(appliedIndex, snapshotMetadata);
   }
 
-  /** Adds a record in its stored form. {@link #write} writes it. */
+  /** Adds a record in its stored form. The record is written by the next call of {@link #write}. */
   void add(byte[] key, byte[] record) {
     batch.put(Keyspace.MACHINE, GroupKeys.key(group, generation, key), record);
   }

@@ -10,11 +10,9 @@ import java.util.concurrent.CompletionStage;
  * answers at every replica. Therefore a machine reads no clock, uses no random numbers and looks at
  * nothing but its own state.
  *
- * <p><b>Durability.</b> The changes of an entry and its index are one write batch. The machine
+ * <p><b>Durability.</b> An entry's changes and the entry's index are written in one batch. The machine
  * queues this batch but does not wait for it. If a crash loses the batch, the replica applies the
- * entry again from the group's log. Such a crash also loses all later writes of the replica, such
- * as the compaction of the log up to that entry, because all writes go through the same write-ahead
- * log.
+ * entry again from the group's log. The entry is still in that log: all writes go through the same write-ahead log, so the crash also loses any later compaction of the group's log.
  *
  * <p><b>Threads.</b> Only the group's actor calls a machine. The returned stages complete on other
  * threads. No call waits for the disk to sync.
@@ -31,8 +29,8 @@ public interface StateMachine {
   long appliedIndex();
 
   /**
-   * Returns the last entry whose effect survives a crash. The log may be compacted up to this
-   * entry. The value never falls. It equals {@link #appliedIndex} unless the machine stores its
+   * Returns the index of the last entry whose effect survives a crash. The log may be compacted up to this
+   * entry. The value never decreases. It equals {@link #appliedIndex} unless the machine stores its
    * state only now and then.
    */
   default long storedIndex() {
@@ -44,7 +42,7 @@ public interface StateMachine {
    * machine that does not store every change. Does nothing if the machine is already storing its
    * state. May be called often.
    *
-   * @param isUrgent whether the group will soon refuse commands until the state is stored
+   * @param isUrgent whether the group will soon have to refuse commands unless the state is stored
    */
   default void requestSnapshot(boolean isUrgent) {}
 
@@ -66,8 +64,7 @@ public interface StateMachine {
   void advance(long index);
 
   /**
-   * Completes when there is room for the changes of another entry. Wait for it before {@link
-   * #apply}; otherwise changes pile up in memory.
+   * Completes when there is room for the changes of another entry. Wait for this stage before calling {@link #apply}; otherwise changes pile up in memory.
    */
   CompletionStage<Void> whenWritable();
 
@@ -85,7 +82,7 @@ public interface StateMachine {
   SnapshotReader openSnapshot();
 
   /**
-   * Begins to install a snapshot of another replica and drops one that was begun before. The
+   * Begins to install a snapshot from another replica. Cancels any unfinished installation. The
    * present state stays until {@link SnapshotWriter#finish}.
    */
   SnapshotWriter beginInstall();

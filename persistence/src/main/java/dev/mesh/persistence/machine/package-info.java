@@ -5,13 +5,13 @@
  *
  * <ul>
  *   <li>{@link dev.mesh.persistence.machine.GroupStore} stores the state of one group in the peer's
- *       store. {@code GroupKeys} says where each row lies.
+ *       store. {@code GroupKeys} says where each row is stored.
  *   <li>{@link dev.mesh.persistence.machine.SnapshotReader} and {@link
  *       dev.mesh.persistence.machine.SnapshotWriter} copy that state to another peer.
  *   <li>{@link dev.mesh.persistence.machine.CompositeMachine} keeps several states in one group.
  *       Its parts are in {@code machine.journal} (events and snapshots of persistent actors) and
  *       {@code machine.memory} (the shared memory). Group 0 runs the machine in {@code
- *       machine.directory}, and the ledger of tasks runs the one in {@code machine.tasks}.
+ *       machine.directory}, and the ledger of tasks runs the machine in {@code machine.tasks}.
  *   <li>{@link dev.mesh.persistence.machine.SessionedLog} makes sure that a command which is sent
  *       twice is applied once.
  * </ul>

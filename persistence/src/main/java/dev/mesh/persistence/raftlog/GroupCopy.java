@@ -21,11 +21,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A group as it was at one commit index: its stored state, and the committed entries that the state
- * lacks.
+ * A group as it was at one commit index: its stored state, and the committed entries that have not been applied to that state yet.
  */
 public final class GroupCopy {
-  /** The copy belongs to a new mesh, so its terms begin again. */
+  /** The Raft term of the restored log. The copy belongs to a new mesh, so terms start at 1 again. */
   private static final long TERM = 1;
 
   private final StoreReader source;
@@ -66,7 +65,7 @@ public final class GroupCopy {
   /**
    * Writes the group into the store of {@code founder}, the only peer of a new mesh. Blocks.
    *
-   * @param firstCommands the payload of an entry that the new mesh applies before any of its own
+   * @param firstCommands the payload of an entry that the new mesh applies after the copied entries and before any new entries
    */
   public void restoreTo(Store target, PeerId founder, Optional<Bytes> firstCommands) {
     List<Entry> log = new ArrayList<>(entries.stream().map(GroupCopy::withoutOldMembers).toList());
@@ -75,7 +74,7 @@ public final class GroupCopy {
     writeReplica(target, founder, group, stateIndex, log);
   }
 
-  /** Writes a group that the backup does not have, like {@link #restoreTo}. */
+  /** Creates a group that is not in the backup. Works like {@link #restoreTo}, but starts from an empty state. */
   public static void create(Store target, PeerId founder, GroupId group, Bytes firstCommands) {
     writeReplica(
         target, founder, group, 0, List.of(new Entry(1, TERM, EntryType.COMMANDS, firstCommands)));

@@ -68,7 +68,7 @@ final class GroupLog implements LogWriter {
 
   /**
    * Returns a write that deletes the oldest batches, as long as the snapshot at {@code mark} covers
-   * all their entries. Keeps {@code markBatch}, which repeats the term and the vote.
+   * all their entries. Always keeps the batch numbered {@code markBatch}, because that batch contains the mark and a copy of the Raft term and vote.
    */
   private Batch dropFront(SnapshotMark mark, long markBatch) {
     while (onDisk.peekFirst().number() < markBatch
@@ -97,7 +97,7 @@ final class GroupLog implements LogWriter {
     return records.stream().flatMap(it -> mark(it).stream()).reduce((older, newer) -> newer);
   }
 
-  /** Returns the mark that a record sets, if any. */
+  /** Returns the compaction point that a record sets, if any. */
   static Optional<SnapshotMark> mark(LogRecord record) {
     if (record instanceof LogRecord.CompactedTo it) {
       return Optional.of(it.mark());

@@ -53,7 +53,7 @@ public final class HeldReplicas {
    *
    * @param incarnation distinguishes this replica from this peer's earlier and later replicas of
    *     the group, see {@link Membership}
-   * @param bootstrap the membership with which its log began
+   * @param bootstrap the membership with which the replica's log began
    */
   public record Held(long incarnation, Membership bootstrap) {}
 
@@ -120,9 +120,9 @@ public final class HeldReplicas {
     held.put(group, replica);
   }
 
-  /** Deletes a replica's log and state. Its actor must have stopped. */
+  /** Deletes a replica's log and state. The replica's actor must have stopped. */
   public void erase(GroupId group) {
-    // Synced after the replica's last writes, so that none of them survives the erasure.
+    // This marker is synced after the replica's last writes, so none of them survives the erasure.
     put(group, new BinaryWriter(1).u8(ERASING).done());
     held.remove(group);
     eraseMarked(group);
@@ -138,7 +138,7 @@ public final class HeldReplicas {
 
   /**
    * Forgets which replicas were erased, by adding deletions to {@code batch}. This peer can then be
-   * a founder of those groups again. Use this only when the mesh gives up its lost peers. Groups
+   * a founder of those groups again. Use this only when permanently lost peers are removed from the mesh. Groups
    * that have lost all replicas are then founded again, and the votes and acknowledgements of the
    * old replicas no longer count.
    */

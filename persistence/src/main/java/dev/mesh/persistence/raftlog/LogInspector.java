@@ -39,7 +39,7 @@ public final class LogInspector implements AutoCloseable {
   private final HeldReplicas.OnRecord onRecord;
 
   /**
-   * Decodes the commands in an entry, whose format only the runtime knows. May throw any exception
+   * Decodes the commands in a log entry. Only the runtime module knows their format. May throw any exception
    * if a payload is damaged.
    */
   public interface PayloadDecoder {
@@ -90,8 +90,7 @@ public final class LogInspector implements AutoCloseable {
   }
 
   /**
-   * Returns the groups that have a record in {@link HeldReplicas}, a log or a machine's state in
-   * the store, in order. Leaves out groups that are half erased: the next start completes the
+   * Returns the groups in the store, in order. A group is included if it has a log, a machine state, or a record in {@link HeldReplicas}. Leaves out groups that are half erased: the next start completes the
    * erasure.
    */
   public List<GroupId> groups() {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads one group's log from front to end, as a starting peer does: checks that no batch is
+ * Reads one group's log from beginning to end, as a starting peer does: checks that no batch is
  * missing, and passes the records on.
  */
 final class LogReplay {

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  *
  * <p>A compaction or the installation of a snapshot writes a record. Once that record is synced,
  * the prefix of the log is dropped ({@link LogRecord} says what may be dropped). Thread-safe. A
- * {@link LogWriter} is not thread-safe, and each group must have only one.
+ * {@link LogWriter} is not thread-safe, and each group must have only one writer.
  */
 public final class RaftLogStore {
   private final Store store;
@@ -46,7 +46,7 @@ public final class RaftLogStore {
   }
 
   /**
-   * Reads a group's log in order, and returns the writer that continues it. Blocks while reading.
+   * Reads a group's log in order, and returns the writer that appends to the log. Blocks while reading.
    *
    * @param fold receives every record; an exception from it ends the reading
    * @throws StoreException if the log has a gap, is damaged, or belongs to another mesh

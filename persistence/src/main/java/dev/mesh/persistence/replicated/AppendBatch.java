@@ -9,10 +9,10 @@ import java.util.Optional;
 
 /**
  * Turns one write of a persistent actor into as few appends as possible. An append is at most as
- * large as the largest command of a group, and never splits an atomic write. Not thread-safe.
+ * large as the largest command that a group accepts, and never splits an atomic write. Not thread-safe.
  */
 final class AppendBatch {
-  /** The size of a command without its events and names, rounded up. */
+  /** The size of a command without its events, persistence id and writer id, rounded up. */
   private static final int OVERHEAD_BYTES = 256;
 
   /** The consecutive rows of one append. */
@@ -83,7 +83,7 @@ final class AppendBatch {
     return appends;
   }
 
-  /** Returns the rejected events at the end, which are in no append because no event follows. */
+  /** Returns the rejected events at the end of the write. They are not part of any append, because no accepted event follows them. */
   Optional<RejectedEvents.Range> trailingRejections() {
     return placeholders == 0
         ? Optional.empty()

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.Extension;
  * Pekko extension. Thread-safe.
  *
  * <p>When this cache is full, the least recently used claim is dropped. The next write of that
- * actor then claims its persistence id again; the sequence numbers still protect its events. Two
+ * actor then claims its persistence id again; the check of sequence numbers still keeps stored events from being overwritten. Two
  * actors of one system with the same persistence id share a claim. Their appends differ only in the
  * writer id.
  */
@@ -24,8 +24,8 @@ final class Claims implements Extension {
   /**
    * The claim of a persistence id.
    *
-   * @param epoch the epoch that changes must carry
-   * @param index the log index of this actor system's last change; later reads must include it
+   * @param epoch the fencing token that each change of the persistence id's data must carry
+   * @param index the log index of this actor system's last change; later reads must use a replica that has applied this index
    */
   record Claim(long epoch, long index) {
     private Claim newest(Claim other) {

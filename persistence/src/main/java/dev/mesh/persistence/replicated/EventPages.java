@@ -19,7 +19,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 
 /**
  * Reads the events of the replicated journal page by page, without fencing the actors that write
- * them. Any replica that has applied the log up to {@code atLeast} can answer, so a page may show
+ * them. Each read takes a log index, {@code atLeast}, and any replica that has applied this index can answer. So a page may show
  * an older state than the previous page did. Thread-safe.
  */
 final class EventPages {
@@ -31,7 +31,7 @@ final class EventPages {
   /**
    * Creates a reader.
    *
-   * @param pageBytes the size of a page; an event that is larger has a page of its own
+   * @param pageBytes the size of a page; a larger event is returned alone in one page
    */
   EventPages(ActorSystem system, int pageBytes) {
     this.client = new JournalClient(system);
@@ -65,7 +65,7 @@ final class EventPages {
     return Slices.groupsOf(minSlice, maxSlice, client.groups());
   }
 
-  /** Reads the events of one persistent actor after {@code after} and up to {@code to}. */
+  /** Reads the events of one persistent actor with sequence numbers in {@code (after, to]}. */
   CompletionStage<Page> readActor(String id, long after, long to, long atLeast) {
     JournalQuery query = new JournalQuery.Replay(id, after + 1, to, pageBytes);
     return client
@@ -86,7 +86,7 @@ final class EventPages {
   /** The events that a query by slices asks for. */
   record Selection(String entityType, int minSlice, int maxSlice) {}
 
-  /** Reads the events that a group has committed after {@code after}. */
+  /** Reads the selected events of a group whose commit numbers are greater than {@code after}. */
   CompletionStage<Page> readSlices(GroupId group, Selection selection, long after, long atLeast) {
     JournalQuery query =
         new JournalQuery.Slices(
@@ -112,8 +112,7 @@ final class EventPages {
   }
 
   /**
-   * Lists the persistence ids after {@code after} that have ever had an event, sorted. The list is
-   * empty at the end.
+   * Lists the persistence ids that have ever had an event, sorted, starting after the id {@code after}. An empty list means that there are no more ids.
    */
   CompletionStage<List<String>> readIds(GroupId group, String after, int limit, long atLeast) {
     return client

@@ -15,8 +15,7 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Turns pages of events into streams. The next page is read when the stream has delivered the one
- * before. A live stream that has delivered everything looks for more events after a pause. The
+ * Turns pages of events into streams. The next page is read when the stream has delivered the previous page. A live stream that has delivered everything looks for more events after a pause. The
  * pause doubles each time no event is found.
  */
 final class EventStreams {
@@ -45,7 +44,7 @@ final class EventStreams {
     this.longestPause = longestPause;
   }
 
-  /** Returns the present events up to {@code to}. */
+  /** Returns the existing events up to {@code to}. */
   Source<Event, NotUsed> current(long after, long to, Reader reader) {
     return Source.unfoldAsync(
             new Position(after, to, Duration.ZERO), at -> step(at, reader, page -> endOf(at, page)))
@@ -56,7 +55,7 @@ final class EventStreams {
     return new Position(page.through(), Math.min(at.to(), page.last()), Duration.ZERO);
   }
 
-  /** Returns the present and all future events up to {@code to}. */
+  /** Returns the existing and all future events up to {@code to}. */
   Source<Event, NotUsed> live(long after, long to, Reader reader) {
     return Source.unfoldAsync(
             new Position(after, to, Duration.ZERO),

@@ -45,7 +45,7 @@ final class JournalClient {
     this.settings = ReplicatedSettings.of(system.settings().config());
   }
 
-  /** Returns the largest command that a group accepts. */
+  /** Returns the size of the largest command that a group accepts. */
   int maxCommandBytes() {
     return settings.maxCommandBytes();
   }
@@ -147,7 +147,7 @@ final class JournalClient {
   }
 
   /**
-   * Returns whether a call should be repeated. An unavailable group is not waited for, because each
+   * Returns whether a call should be repeated. A call to an unavailable group is not repeated, because each
    * waiting recovery blocks other recoveries of the actor system.
    */
   private static boolean isRetryable(Throwable failure) {

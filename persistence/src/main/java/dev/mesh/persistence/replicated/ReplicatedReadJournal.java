@@ -218,7 +218,7 @@ public final class ReplicatedReadJournal
         Slices.sliceOf(event.persistenceId()));
   }
 
-  /** Creates a stream that covers everything the group has acknowledged when the stream is run. */
+  /** Creates a stream for a current query. The stream includes everything that the group acknowledged before the stream was run. */
   private <T> Source<T, NotUsed> current(
       GroupId group, java.util.function.LongFunction<Source<T, NotUsed>> upTo) {
     Supplier<CompletionStage<Source<T, NotUsed>>> begin =

@@ -31,8 +31,7 @@ import scala.runtime.BoxedUnit;
 
 /**
  * The Pekko Persistence snapshot store {@code mesh.persistence.replicated.snapshot-store}. A
- * snapshot is held by the group that holds the actor's events. It is sent in parts and becomes
- * visible with the last one.
+ * snapshot is stored in the same group as the actor's events. The snapshot is sent in parts, and becomes visible when the last part is stored.
  *
  * <p>Loading a snapshot is the first step of a recovery. Therefore loading begins by fencing all
  * earlier writers of the persistence id: their saves and deletions fail from then on.
@@ -156,7 +155,8 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
       "ReferenceEquality") // an equal but distinct object is an actor's own request to delete
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
     if (metadata == failedSave) {
-      // Delete nothing: the failed save is not visible, and an older snapshot may have its number.
+      // Delete nothing. The failed snapshot is not visible, and the deletion could remove an older
+      // snapshot with the same sequence number.
       failedSave = null;
       return Future.successful(null);
     }

@@ -9,8 +9,7 @@ import org.apache.pekko.persistence.serialization.Snapshot;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Encodes snapshots: format version (1 byte), snapshot, whether the application has added metadata
- * (1 byte), metadata. Snapshot and metadata are serialized in Pekko's {@link Snapshot} envelope,
+ * Encodes snapshots. The encoding consists of the format version (1 byte), the snapshot, a flag that says whether metadata follows (1 byte), and the application's metadata. Snapshot and metadata are serialized in Pekko's {@link Snapshot} envelope,
  * which names the serializer and the manifest. Thread-safe.
  */
 final class SnapshotCodec {
@@ -22,7 +21,7 @@ final class SnapshotCodec {
     this.serialization = serialization;
   }
 
-  /** Encodes a snapshot. Throws any exception of its serializer. */
+  /** Encodes a snapshot. Passes on any exception from the snapshot's serializer. */
   Bytes encode(SnapshotMetadata metadata, Object snapshot) {
     Bytes state = serialized(snapshot);
     BinaryWriter out = new BinaryWriter(state.length() + 64).u8(FORMAT).bytes(state);

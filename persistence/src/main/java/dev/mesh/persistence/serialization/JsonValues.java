@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
 
-/** Writes objects of applications as JSON, and reads them. */
+/** Converts application objects to and from JSON. */
 public final class JsonValues {
-  /** Finds the modules on the class path, such as the one for {@code java.time}. */
+  /** The mapper uses all Jackson modules on the class path, such as the module for {@code java.time}. */
   private static final ObjectMapper MAPPER = JsonMapper.builder().findAndAddModules().build();
 
   private JsonValues() {}
@@ -32,7 +32,7 @@ public final class JsonValues {
   /**
    * Reads an object.
    *
-   * @throws IllegalArgumentException if the bytes are not the JSON of such an object
+   * @throws IllegalArgumentException if the bytes are not valid JSON for {@code type}
    */
   public static <T> T read(Bytes json, Class<T> type) {
     try {

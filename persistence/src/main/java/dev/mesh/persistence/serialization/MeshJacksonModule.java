@@ -19,7 +19,7 @@ import java.util.function.Function;
 /**
  * Tells Jackson how to read and write the basic types of {@code dev.mesh.protocols}, because that
  * module does not depend on Jackson. {@link PeerId} and {@link MeshId} are strings, {@link GroupId}
- * is a number, {@link Bytes} is binary; ids can also be map keys. Named in {@code
+ * is a number, {@link Bytes} is binary; ids can also be map keys. This class is registered in {@code
  * pekko.serialization.jackson.jackson-modules}.
  */
 public final class MeshJacksonModule extends SimpleModule {

@@ -51,7 +51,7 @@ public final class WireTraffic implements Extension {
 
   /**
    * Returns the messages sent per second, averaged over the last 30 to 60 s. The period is longer
-   * if this method is called rarely. Empty in the first second.
+   * if this method is called rarely. The result is empty during the first second of counting.
    */
   public synchronized OptionalDouble sentPerSecond() {
     Sample now = new Sample(nanoTime.getAsLong(), sent.sum());

@@ -53,7 +53,7 @@ public final class Batch {
     return changes.isEmpty();
   }
 
-  /** Returns the approximate size of the batch in the log. */
+  /** Returns the approximate size of the batch in the write-ahead log. */
   public long bytes() {
     return bytes;
   }

@@ -19,12 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes all waiting batches together and syncs once for all of them (group commit). Writes and
- * their callbacks keep the order of {@link #submit}. The work runs on a dedicated thread, or on the
+ * Writes all waiting batches together and syncs once for all of them (group commit). Writes and their callbacks run in the order of the calls to {@link #submit}. The work runs on a dedicated thread, or on the
  * event loop that submits most writes. Using the event loop saves waking another thread.
  *
  * <p>The first failure stops all writing permanently: after a failed sync nobody knows what is on
- * disk, and a second sync may succeed without the data of the first (Rebello et al., "Can
+ * disk, and a second sync may report success although the earlier data is lost (Rebello et al., "Can
  * Applications Recover from fsync Failures?", USENIX ATC 2020). The only exception is a full disk:
  * {@link DiskSpace#canRetry}.
  */
@@ -34,8 +33,7 @@ final class GroupCommit implements AutoCloseable {
   private static final int SYNCS_IN_AVERAGE = 10;
 
   /**
-   * Writes of at least this size run on the store's own thread. They show that the event loop is
-   * busy, and a busy loop gains more by working on than it loses by waking a thread.
+   * Writes of at least this size run on the store's own thread. So much queued data means that the event loop is busy. For a busy loop, waking another thread costs less than waiting for the disk.
    */
   static final int LARGE_WRITE_BYTES = 2048;
 
@@ -92,7 +90,7 @@ final class GroupCommit implements AutoCloseable {
     preferred = executor.orElse(writer);
   }
 
-  /** Queues a write. After a failure or {@link #close}, the callback gets the refusal at once. */
+  /** Queues a write. After a failure or {@link #close}, the write is refused, and the callback gets an exception at once. */
   void submit(Batch batch, Durability durability, WriteCallback callback) {
     StoreException refusal;
     boolean first = false;
@@ -117,7 +115,7 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Schedules a write of the queue. Falls back to the store's own thread if the executor has shut
+   * Schedules the writing of the queued batches. Falls back to the store's own thread if the executor has shut
    * down.
    */
   private void schedule() {
@@ -273,7 +271,7 @@ final class GroupCommit implements AutoCloseable {
     return failure;
   }
 
-  /** Runs a callback. Exceptions are only logged: they must not end the writing. */
+  /** Runs a callback. Exceptions are only logged: they must not stop later writes. */
   private static void runCallback(WriteCallback callback, StoreException failure) {
     try {
       callback.done(failure);

@@ -3,7 +3,7 @@ package dev.mesh.persistence.store;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A part of the store with keys of its own, ordered as unsigned bytes. Each is a RocksDB column
+ * A separate set of keys in the store. Keys are compared as unsigned bytes. Each keyspace is a RocksDB column
  * family.
  */
 public enum Keyspace {

@@ -28,7 +28,7 @@ public final class PeerIdentity {
   }
 
   /**
-   * Returns the id in the folder. If there is none, stores and returns the id from {@code whenNew}.
+   * Returns the peer id that is stored in the data folder. If there is none, stores and returns the id from {@code whenNew}.
    */
   public PeerId peerId(Supplier<PeerId> whenNew) {
     Optional<PeerId> known = peerId(store);
@@ -55,7 +55,7 @@ public final class PeerIdentity {
     }
   }
 
-  /** Returns the id in a store; empty if the folder is new. */
+  /** Returns the peer id in a store; empty if the folder is new. */
   public static Optional<PeerId> peerId(StoreReader store) {
     return meta(store, PEER).map(id -> new PeerId(text(id)));
   }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The frame of every record on disk: one byte of format version, four bytes of CRC-32C over version
+ * The layout of every record on disk: one byte of format version, four bytes of CRC-32C over version
  * and payload, then the payload. Stateless.
  */
 public final class Records {
@@ -14,8 +14,7 @@ public final class Records {
   private Records() {}
 
   /**
-   * Returns an array-backed buffer for a record, positioned at its payload of {@code payloadSize}
-   * bytes.
+   * Returns an array-backed buffer for a record with {@code payloadSize} bytes of payload. The buffer is positioned at the start of the payload.
    */
   public static ByteBuffer begin(int payloadSize) {
     return ByteBuffer.allocate(HEADER + payloadSize).position(HEADER);

@@ -29,7 +29,7 @@ import org.rocksdb.WriteOptions;
 
 /**
  * The open RocksDB database. Using a native object after it was closed would crash the process, so
- * every read holds a shared lock, and {@link #close} takes the exclusive one.
+ * every read holds a shared lock, and {@link #close} takes the exclusive lock.
  */
 final class RocksFiles implements Engine, AutoCloseable {
   private final Path folder;
@@ -59,7 +59,7 @@ final class RocksFiles implements Engine, AutoCloseable {
   }
 
   /**
-   * Opens the files without changing a byte. Reads also see what is only in the write-ahead log.
+   * Opens the files without changing a byte. Reads also see data that so far exists only in the write-ahead log.
    */
   static RocksFiles openReadOnly(Path folder, StoreSettings settings) {
     return open(

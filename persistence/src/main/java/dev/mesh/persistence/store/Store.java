@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
 import org.rocksdb.RocksDBException;
 
 /**
- * The peer's one store: a RocksDB in its data folder, owned by the process, not by an actor system.
+ * The peer's only store: a RocksDB database in the peer's data folder. The store is owned by the process, not by an actor system.
  * Thread-safe. Within a process, get shared stores from {@link OpenStores}.
  *
  * <ul>
@@ -46,8 +46,8 @@ public final class Store implements StoreReader, AutoCloseable {
     /** The write is on disk: fdatasync has returned. */
     SYNCED,
     /**
-     * The write is readable and in the log, but not synced: a crash of the machine may lose it. The
-     * next {@link #SYNCED} write also syncs it, as both are in one log.
+     * The write is readable and in the write-ahead log, but not synced: a crash of the machine may lose it. The
+     * next {@link #SYNCED} write also syncs it, because both writes are in the same log.
      */
     ORDERED
   }
@@ -56,7 +56,7 @@ public final class Store implements StoreReader, AutoCloseable {
   @FunctionalInterface
   public interface WriteCallback {
     /**
-     * Runs once, on the thread that writes, or on the caller's if the write is refused at once.
+     * Runs once, on the thread that writes, or on the caller's thread if the write is refused at once.
      * Must not block.
      *
      * @param failure null if the write succeeded as its {@link Durability} promises
@@ -65,13 +65,13 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Counts since the store was opened.
+   * The store's statistics since it was opened.
    *
    * @param syncs calls of fdatasync for writes
    * @param writes batches written
    * @param bytes size of those batches
    * @param waitingBytes size of the batches that are queued or being written now
-   * @param syncNanos how long a synced write takes, averaged over about the last ten
+   * @param syncNanos how long a synced write takes, averaged over about the last ten synced writes
    */
   public record Stats(long syncs, long writes, long bytes, long waitingBytes, long syncNanos) {
     /**
@@ -215,9 +215,7 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Returns why new work should be refused; empty while there is room. Either the disk is nearly
-   * full, or the queued writes take half of {@link StoreSettings#maxWaitingBytes}. The other half
-   * is for work that has begun.
+   * Returns why new work should be refused; empty while there is room. There are two possible reasons: the disk is nearly full, or the queued writes take half of {@link StoreSettings#maxWaitingBytes}. The other half is reserved for work that has already begun.
    */
   public Optional<String> busyReason() {
     return diskFullReason().or(budget::busyReason);
@@ -246,16 +244,14 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Returns the one object of {@code type} that belongs to this store. {@code create} makes it at
-   * the first call. Two actor systems with the same store thus share the objects that order their
-   * writes.
+   * Returns the one object of {@code type} that belongs to this store. The first call creates the object with {@code create}. Two actor systems that use the same store can thus share an object that keeps their writes in order, such as the {@code EventLog}.
    */
   public <T> T shared(Class<T> type, Function<Store, T> create) {
     return type.cast(shared.computeIfAbsent(type, it -> create.apply(this)));
   }
 
   /**
-   * Writes a batch and blocks until it is synced. For startup, never for actors.
+   * Writes a batch and blocks until it is synced. Use this method at startup, and never in an actor.
    *
    * @throws StoreException if the write fails
    */
@@ -287,7 +283,7 @@ public final class Store implements StoreReader, AutoCloseable {
     return reader.describe(keyspace, key);
   }
 
-  /** Returns the present state of the store, for reads in several steps. */
+  /** Returns a frozen view of the store's current state, for reads in several steps. */
   public StoreReader.View view() {
     return files.view();
   }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * A motion with its votes. The outcome is reached as soon as it is certain, and never changes.
  * Later votes are still recorded until the deadline. Immutable.
  *
- * @param votes whether each voter that has voted approves
+ * @param votes the votes cast so far, by voter; true means approval
  * @param decidedAtMillis when the outcome was reached; 0 while the decision is open
  * @param delivery what the mesh has done with an approved decision, as a text for people
  */
@@ -25,11 +25,11 @@ public record Decision(
     Status status,
     long decidedAtMillis,
     Optional<String> delivery) {
-  /** The state of a decision. The order is part of the binary form. */
+  /** The state of a decision. The order of the constants is part of the binary form. */
   public enum Status {
     OPEN,
     APPROVED,
-    /** So many voters have refused that the others cannot meet the threshold. */
+    /** So many voters have voted against the motion that the others cannot meet the threshold. */
     REJECTED,
     /** The deadline came before the outcome was certain. */
     EXPIRED
@@ -125,7 +125,7 @@ public record Decision(
         motion, readVotes(motion, in), in.constant(Status.values()), in.i64(), in.optionalText());
   }
 
-  /** Writes two bytes for each voter, so that a decision does not grow with its votes. */
+  /** Writes two bytes for each voter, so that the binary form keeps its size when votes are added. */
   static void writeVotes(Motion motion, Map<String, Boolean> votes, BinaryWriter out) {
     motion
         .voters()

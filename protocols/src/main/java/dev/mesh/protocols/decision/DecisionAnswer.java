@@ -12,7 +12,7 @@ public sealed interface DecisionAnswer {
   /** The call has changed nothing. */
   record Refused(Reason reason, String message) implements DecisionAnswer {}
 
-  /** The reasons for a refusal. The order is part of the binary form. */
+  /** The reasons for a refusal. The order of the constants is part of the binary form. */
   enum Reason {
     NOT_FOUND,
     NOT_A_VOTER,

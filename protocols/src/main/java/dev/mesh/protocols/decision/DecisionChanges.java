@@ -9,7 +9,7 @@ import java.util.List;
  * A page of the decisions that have changed, in the order of their latest changes.
  *
  * @param revision the next page begins after this revision
- * @param more whether the next page has decisions already
+ * @param more whether more changed decisions follow this page
  */
 public record DecisionChanges(List<Decision> decisions, long revision, boolean more) {
   /** The position before the first change. */

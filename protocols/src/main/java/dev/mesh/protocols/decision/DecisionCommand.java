@@ -21,7 +21,7 @@ public sealed interface DecisionCommand {
     }
   }
 
-  /** A vote, with the time at which a peer has received it. */
+  /** A vote, with the time at which a peer received it. */
   record Vote(String id, String voter, boolean approves, long atMillis)
       implements DecisionCommand {}
 

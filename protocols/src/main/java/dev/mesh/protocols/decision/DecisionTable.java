@@ -15,8 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * The decisions that a group of peers replicates. The table works with any consensus protocol that
- * gives all replicas the same commands in the same order. A finished decision stays until a new one
- * needs its room. Not thread-safe.
+ * gives all replicas the same commands in the same order. A finished decision is kept until the table needs room for a new decision. Not thread-safe.
  */
 public final class DecisionTable {
   static final int MAX_DECISIONS = 10_000;
@@ -66,7 +65,7 @@ public final class DecisionTable {
     return store(Decision.open(motion));
   }
 
-  /** Refuses a motion that is too large for any table. */
+  /** Returns a refusal if the motion exceeds the size limit; empty otherwise. */
   public static Optional<Refused> sizeRefusal(Motion motion) {
     return motion.bytes() <= MAX_MOTION_BYTES
         ? Optional.empty()

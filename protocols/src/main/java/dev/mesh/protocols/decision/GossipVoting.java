@@ -22,7 +22,7 @@ import java.util.function.UnaryOperator;
  * peer that has received too few votes when counting ends treats the decision as expired, although
  * other peers may have reached an outcome.
  *
- * <p>After each input, the host stores {@link #takeUnsaved} on disk. Only then may it answer
+ * <p>After each input, the host stores the result of {@link #takeUnsaved} on disk. Only then may the host answer
  * callers, and spread the {@link #ownTallies}.
  */
 public final class GossipVoting {
@@ -82,10 +82,10 @@ public final class GossipVoting {
   }
 
   /**
-   * Takes a vote. Returns empty if the vote is on its way to its teller: repeat the call after
+   * Casts a vote. Returns empty while the vote is being forwarded to the voter's teller; in that case, repeat the call after
    * later inputs.
    *
-   * @param castAtMillis when this peer has first received the vote
+   * @param castAtMillis when this peer first received the vote
    */
   public Optional<DecisionAnswer> vote(
       String id, String voter, boolean approves, long castAtMillis) {
@@ -106,8 +106,7 @@ public final class GossipVoting {
   }
 
   /**
-   * Merges the tally of another peer, and accepts the votes that the tally forwards to this peer as
-   * their teller.
+   * Merges the tally of another peer. Also accepts each forwarded vote in that tally if this peer is the voter's teller.
    */
   public void receive(Tally other, long nowMillis) {
     Decision theirs = other.decision();
@@ -130,7 +129,7 @@ public final class GossipVoting {
             });
   }
 
-  /** Records that an approved decision was passed to its handler. The note is in ASCII. */
+  /** Records that an approved decision was passed to its handler. The {@code note} must be ASCII text. */
   public void delivered(String id, String note) {
     update(
         id, decision -> decision.delivered(note.substring(0, Math.min(note.length(), MAX_NOTE))));

@@ -11,7 +11,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Decisions by their ids, and in the order of their latest changes. Each change has a revision. */
+/** A collection of decisions, indexed by id and ordered by their latest changes. Each change gets the next revision number. */
 final class KeptDecisions {
   private static final int PAGE_BYTES = 128 * 1024;
 

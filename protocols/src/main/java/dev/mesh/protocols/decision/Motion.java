@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param type selects the handler of an approved motion; empty if nobody acts on it
  * @param body any text, usually JSON
- * @param voters the names that may vote, each of them once
+ * @param voters the names of the voters, without duplicates
  * @param threshold the share of the voters that must approve: above 0, at most 1
  */
 public record Motion(
@@ -28,7 +28,7 @@ public record Motion(
   }
 
   /**
-   * Returns whether these approvals meet the threshold. Their share is rounded to two decimals, so
+   * Returns whether this number of approvals meets the threshold. The share of approving voters is rounded to two decimals, so
    * 2 of 3 meets 0.67. A threshold of 1 always requires all voters.
    */
   boolean isCarriedBy(long approvals) {

@@ -14,8 +14,7 @@ import java.util.Set;
 
 /**
  * Tells a leaving peer whether waiting still helps. A leaving peer waits until other peers have
- * taken over its replicas. That never happens if too many of the others have failed; then the peer
- * stops without having left.
+ * taken over its replicas. That never happens if too many of the others have failed; the peer then stops, but stays registered.
  *
  * <p>The answer agrees with what {@link ReplicaPlan} will do, provided that no peer joins, fails or
  * returns in the meantime.
@@ -32,7 +31,7 @@ public final class DecommissionProgress {
   }
 
   /**
-   * Returns why {@code leavingPeer} cannot hand over anything more; empty if it should keep
+   * Returns why {@code leavingPeer} cannot hand over any more replicas; empty if it should keep
    * waiting.
    *
    * @param directory the latest directory; the peer is still registered in it

@@ -62,7 +62,7 @@ public record Diagnosis(
    * The combined reports of a group's replicas.
    *
    * @param upToDate the voters that answer and have all, or nearly all, of the leader's log
-   * @param unreadable the voters whose replicas are damaged and take no part
+   * @param unreadable the voters whose replicas are damaged and do not take part in the group
    */
   public record GroupCheck(
       GroupId group,

@@ -14,8 +14,7 @@ import java.util.Optional;
  * @param replica the peer that holds this replica
  * @param role the replica's role in {@code term}
  * @param leader the leader that this replica knows, if any
- * @param followers all other members, if this replica leads; empty in statuses that a replica
- *     publishes without being asked, because such statuses are frequent
+ * @param followers the status of each other member, if this replica is the leader. The map is filled only on request; it is empty in the frequent status updates that a replica publishes by itself
  */
 public record GroupStatus(
     GroupId group,
@@ -34,7 +33,7 @@ public record GroupStatus(
    * The latest configuration in the replica's log.
    *
    * @param index the configuration's index in the log; 0 for the group's first one
-   * @param committed whether it is committed; until then the leader refuses another change
+   * @param committed whether the configuration is committed; until then the leader refuses another change
    */
   public record Configuration(Membership members, long index, boolean committed) {}
 

@@ -27,8 +27,7 @@ import java.util.stream.Collectors;
  * <p>The rules, and where they are:
  *
  * <ul>
- *   <li><b>Which peers should hold a group</b> ({@link #targetReplicas}): those on the ring. A peer
- *       that is lost keeps its replica until another peer can take it over, so that any majority of
+ *   <li><b>Which peers should hold a group</b> ({@link #targetReplicas}): the {@link Ring} decides. A lost peer (unreachable for a long time) keeps its replica until another peer can take the replica over, so that any majority of
  *       the registered peers has all data. A short absence moves nothing.
  *   <li><b>Copy first, then remove</b> ({@code step}). A move does not reduce the number of copies,
  *       with one exception: a leaving peer does not wait for a target peer that is unreachable.
@@ -37,8 +36,7 @@ import java.util.stream.Collectors;
  *       network.
  *   <li><b>Never lose the quorum</b> ({@code ifQuorumRemains}). After a step, a majority of the
  *       voters must be reachable and up to date.
- *   <li><b>A leader hands over</b> before its replica is removed ({@code shrink}). In the end, the
- *       ring's first peer leads the group.
+ *   <li><b>A leader transfers the leadership</b> before its replica is removed ({@code shrink}). In the end, the first target peer leads the group.
  * </ul>
  *
  * <p>Immutable.
@@ -114,7 +112,7 @@ public final class ReplicaPlan {
   /**
    * Returns the next step of each group that needs one.
    *
-   * @param statuses the statuses that the leaders report; the other groups have to wait
+   * @param statuses the statuses that the leaders report; a group without a status gets no step
    * @param paused the groups that must not be changed now
    */
   public SortedMap<GroupId, ReplicaStep> steps(
@@ -142,7 +140,7 @@ public final class ReplicaPlan {
   }
 
   /**
-   * Returns the leaving peers that hold nothing any more and can be removed from the registry.
+   * Returns the leaving peers that no longer hold any replica and can be removed from the registry.
    *
    * <p>A peer that is not lost stays until every group has reported: a silent group may have
    * members that are not recorded yet, and may need this peer. A lost peer cannot help such a
@@ -237,7 +235,7 @@ public final class ReplicaPlan {
         .flatMap(step -> ifQuorumRemains(step, status));
   }
 
-  /** Removes a surplus voter: lost ones first, and the leader last, after it has handed over. */
+  /** Removes a surplus voter: lost voters first, and the leader last, after it has transferred the leadership. */
   private Optional<ReplicaStep> shrink(
       GroupStatus status, List<PeerId> target, Predicate<PeerId> isSurplus) {
     return status.members().voters().stream()
@@ -252,7 +250,7 @@ public final class ReplicaPlan {
                     : ifQuorumRemains(new ReplicaStep.RemoveVoter(voter), status));
   }
 
-  /** Transfers the leadership to the first candidate, other than the leader, that can take it. */
+  /** Transfers the leadership to the first candidate that is reachable, has caught up and is not the current leader. */
   private Optional<ReplicaStep> transferLeadership(GroupStatus status, List<PeerId> candidates) {
     return candidates.stream()
         .filter(peer -> status.isCaughtUp(peer) && reachable.contains(peer))
@@ -261,7 +259,7 @@ public final class ReplicaPlan {
         .map(ReplicaStep.TransferLeadership::new);
   }
 
-  /** Returns the step if a majority of the voters is reachable and up to date after it. */
+  /** Returns the step if a majority of the resulting voters is reachable and up to date; empty otherwise. */
   private Optional<ReplicaStep> ifQuorumRemains(ReplicaStep.Reconfigure step, GroupStatus status) {
     List<PeerId> voters = step.after(status.members()).voters();
     int upToDate =

@@ -15,7 +15,7 @@ public sealed interface ReplicaStep {
    * A change of the group's configuration. It adds or removes at most one voter, as Raft requires.
    */
   sealed interface Reconfigure extends ReplicaStep {
-    /** Returns the configuration that follows {@code members}. */
+    /** Returns the configuration that results from applying this change to {@code members}. */
     Membership after(Membership members);
   }
 
@@ -27,7 +27,7 @@ public sealed interface ReplicaStep {
     }
   }
 
-  /** Makes the peer, a learner that has caught up, a voter. */
+  /** Promotes a learner to a voter, after the learner has caught up. */
   record Promote(PeerId peer) implements Reconfigure {
     @Override
     public Membership after(Membership members) {
@@ -51,7 +51,7 @@ public sealed interface ReplicaStep {
     }
   }
 
-  /** Makes the peer, a voter that has caught up, the leader. */
+  /** Transfers the leadership to a voter that has caught up. */
   record TransferLeadership(PeerId peer) implements ReplicaStep {}
 
   private static List<PeerId> with(List<PeerId> peers, PeerId peer) {

@@ -14,25 +14,19 @@ import java.util.TreeSet;
  * all other peers join it.
  *
  * <ul>
- *   <li><b>One promise</b>: a peer promises itself to one founding set, on disk, and never to
- *       another. A mesh is founded when all members of a set have promised themselves to it. So the
+ *   <li><b>One promise</b>: a peer promises to found the mesh with one set of peers, the {@link FoundingSet}. The peer stores this promise on disk and never makes another. A mesh is founded when all members of a set have made their promise to that set. So the
  *       founders of two meshes never overlap: four peers that expect three cannot found two meshes.
  *   <li><b>Order of promises</b> ({@code mayPromise}): peers promise in the order of their ids, so
- *       that promises never block each other, like locks that are always taken in one order. The
- *       lowest member of a set promises when all other members name the same candidate. Each other
- *       member promises when all lower members have.
- *   <li><b>Joining</b> ({@code join}): a peer that is left over joins the founded mesh. So does a
- *       peer that has promised itself to a different set, if that set shares a member with the
- *       founders. Such a set can never be completed, because the shared member has promised itself
- *       to the founded mesh.
+ *       that promises never block each other, like locks that are always taken in one order. In a set, the member with the lowest id promises when all other members announce that set as their candidate. Each other member promises after all members with lower ids have promised.
+ *   <li><b>Joining</b> ({@code join}): a peer that has made no promise joins the founded mesh. So does a peer that has made its promise to a different set, if that set shares a member with the
+ *       founders. Such a set can never be completed, because the shared member has made its only promise to the founders.
  * </ul>
  *
  * <p>Not thread-safe. Remembers the announcements of at most {@value #MAX_HEARD} peers.
  */
 public final class Bootstrap {
   /**
-   * The maximum number of peers whose announcements are remembered. Further peers are ignored until
-   * one of these falls silent.
+   * The maximum number of peers whose announcements are remembered. Further peers are ignored until a remembered peer falls silent.
    */
   public static final int MAX_HEARD = 256;
 
@@ -83,18 +77,18 @@ public final class Bootstrap {
   private final RecentlyLogged logged = new RecentlyLogged();
   private final List<Effect> effects = new ArrayList<>();
 
-  /** Never changes once it is present. It is on disk if {@link #promiseStored}. */
+  /** This peer's promise, which never changes once it is made. It is on disk if {@link #promiseStored} is true. */
   private Optional<FoundingSet> promise;
 
   private boolean promiseStored;
 
-  /** Never changes once it is present. It is on disk if {@link #meshStored}. */
+  /** This peer's mesh, which never changes once it is set. It is on disk if {@link #meshStored} is true. */
   private Optional<FoundedMesh> mesh;
 
   private boolean meshStored;
 
   /**
-   * Whether this peer has founded a mesh and lost its promise. Such a peer must never make another
+   * Whether this peer is a founder of a mesh, but its promise is missing from its data folder. Such a peer must never make another
    * promise.
    */
   private boolean hasLostPromise;
@@ -216,8 +210,7 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns whether the announcement is older than one that already carried the sender's promise.
-   * No promise is ever taken back.
+   * Returns whether the announcement is outdated: it carries no promise, although the sender is known to have made one. A promise is never taken back.
    */
   private boolean isOvertaken(Announcement announcement) {
     return announcement.promise().isEmpty()
@@ -302,7 +295,7 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the set to found a mesh with. If other peers have already promised themselves to sets
+   * Returns the set to found a mesh with. If other peers have already made promises to sets
    * that include this peer, chooses the lowest of these sets. Otherwise chooses the free peers
    * (those without a promise) with the lowest ids. Empty if too few peers are free, if other peers
    * are completing a set that excludes this peer, or if this peer has lost an earlier promise.
@@ -327,7 +320,7 @@ public final class Bootstrap {
         : Optional.of(FoundingSet.of(free.stream().limit(expect).toList()));
   }
 
-  /** Returns whether all members are present and none has promised itself to another set. */
+  /** Returns whether all members are present and none has made its promise to another set. */
   private boolean canBeCompleted(FoundingSet set) {
     return set.members().stream()
         .filter(member -> !member.equals(self))
@@ -337,7 +330,7 @@ public final class Bootstrap {
                     && latestOf(member).promise().stream().allMatch(set::equals));
   }
 
-  /** Returns whether it is this peer's turn to promise itself to {@code set}. */
+  /** Returns whether it is this peer's turn to make its promise to {@code set}. */
   private boolean mayPromise(FoundingSet set) {
     if (!set.contains(self)) {
       return false;

@@ -16,19 +16,17 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Brings a peer into the cluster of its mesh, and never forms a second cluster while one is
+ * Brings a peer into the Pekko cluster of its mesh, and never forms a second cluster while one is
  * running. {@link Discovery} updates what this class knows, then calls {@link #decide}.
  *
  * <ul>
  *   <li><b>Wait</b>: a peer stays outside while it is not on the majority side ({@link
  *       dev.mesh.protocols.partition.PartitionJudge}), because that side would remove it again.
- *   <li><b>Join</b>: if another peer is in a cluster, this peer joins through it.
- *   <li><b>Form</b>: if no peer is in a cluster, all vote for the lowest registered peer on the
+ *   <li><b>Join</b>: if another peer is in a cluster, this peer joins through that peer.
+ *   <li><b>Form</b>: if no peer is in a cluster, all vote for the registered peer with the lowest id on the
  *       majority side. A peer forms the cluster when a majority has voted for it. A peer that
- *       changes its vote abstains first, until other peers no longer count the old vote. By then it
- *       has heard of any cluster that was formed with the old vote.
- *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better cluster
- *       exists without this peer, the actor system is replaced. The new system joins the better
+ *       changes its vote abstains first, until other peers no longer count the old vote. By then, the abstaining peer has heard of any cluster that was formed with the old vote.
+ *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better (usually larger) cluster exists without this peer, the actor system is replaced. The new system joins the better
  *       cluster.
  * </ul>
  */
@@ -100,8 +98,7 @@ final class ClusterEntry {
   }
 
   /**
-   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits
-   * another peer if, according to its last hello, this peer is not in its cluster. In that case,
+   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits any other peer whose last hello reports a cluster without this peer. In that case,
    * the local view still shows an earlier run of the other peer.
    */
   private List<PeerId> clusterMates() {
@@ -144,8 +141,7 @@ final class ClusterEntry {
   }
 
   /**
-   * Replaces the local actor system, because the system at {@code address} has removed this peer. A
-   * settled peer ignores the removal: the other system is on the losing side.
+   * Replaces the local actor system, because the system at {@code address} has removed this peer. If this peer's cluster has a majority, the removal is ignored, because the other system is on the minority side.
    */
   List<Effect> leaveAfterQuarantine(String address) {
     return mesh.isEmpty() || isSettled()
@@ -312,7 +308,7 @@ final class ClusterEntry {
         .toList();
   }
 
-  /** Returns the registered ones among {@code peers}, sorted. */
+  /** Returns the given peers that are registered, sorted. */
   private List<PeerId> registeredOf(Collection<PeerId> peers) {
     Collection<PeerId> registered = registeredPeers();
     return List.copyOf(new TreeSet<>(peers.stream().filter(registered::contains).toList()));

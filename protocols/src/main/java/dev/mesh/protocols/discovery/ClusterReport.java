@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param clustered whether the sender is a member of a cluster
  * @param registered the registered peers that are reachable members of this cluster, sorted
  * @param includesReceiver whether the receiver is a member of this cluster, reachable or not
- * @param vote the peer that the sender has voted for to form a cluster, if any
+ * @param vote the sender's vote on which peer should form the cluster, if any
  */
 public record ClusterReport(
     boolean clustered, List<PeerId> registered, boolean includesReceiver, Optional<PeerId> vote) {

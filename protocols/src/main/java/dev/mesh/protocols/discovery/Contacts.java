@@ -12,9 +12,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The peers that this peer can greet, and the last {@link Hello} of each. Holds at most {@value
- * #MAX} contacts. When it is full, a new contact replaces a silent one that is not protected; if
- * there is none, the new contact is dropped.
+ * The peers to which this peer can send a {@link Hello}, and the last hello received from each. Holds at most {@value
+ * #MAX} contacts. At that limit, a new contact replaces a silent contact that is not protected (see {@link #add}). If there is no such contact, the new contact is dropped.
  */
 final class Contacts {
   static final int MAX = 1024;
@@ -74,7 +73,7 @@ final class Contacts {
   }
 
   /**
-   * Remembers what a contact said; returns false if the sender is unknown or has restarted since.
+   * Stores a contact's latest hello. Returns false if the sender is unknown or has restarted since it sent the hello.
    */
   boolean receive(Hello hello, long nowMillis) {
     Contact latest = known.get(hello.sender().peer());

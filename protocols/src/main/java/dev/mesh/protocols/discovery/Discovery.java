@@ -51,7 +51,7 @@ public final class Discovery {
     record ClusterChanged(long nowMillis, ClusterView view) implements Input {}
 
     /**
-     * The {@link dev.mesh.protocols.partition.PartitionJudge} has judged.
+     * The {@link dev.mesh.protocols.partition.PartitionJudge} has decided on which side of a partition this peer is.
      *
      * @param side the registered peers that all hear each other
      */
@@ -60,7 +60,7 @@ public final class Discovery {
     /**
      * The mesh has registered these peers.
      *
-     * @param peers empty while the registry is unknown; the founders then take its place
+     * @param peers the registered peers; empty while they are unknown, in which case the founders count as registered
      */
     record RegistryChanged(Set<PeerId> peers) implements Input {}
 
@@ -75,7 +75,7 @@ public final class Discovery {
     /** Give the announcement of another peer to {@link Bootstrap}. */
     record DeliverAnnouncement(Announcement announcement) implements Effect {}
 
-    /** Store the contact for the next start of this peer. It is new, or its peer has restarted. */
+    /** Store the contact for the next start of this peer. The contact is new, or its peer has restarted. */
     record ContactLearned(Contact contact) implements Effect {}
 
     /** Form a cluster with this peer as its first member. */
@@ -88,7 +88,7 @@ public final class Discovery {
       }
     }
 
-    /** Replace the actor system, because this one cannot enter the right cluster. */
+    /** Replace the actor system, because the current system cannot enter the right cluster. */
     record RestartSystem(String why) implements Effect {}
 
     /**
@@ -274,7 +274,7 @@ public final class Discovery {
     if (own.forgotten().contains(sender)) {
       refuse(hello, HelloRules.refusal(hello, "this mesh has forgotten it" + HOW_TO_RETURN));
     } else if (next.equals(own)) {
-      return; // the sender will follow this peer
+      return; // the sender will switch to this peer's generation
     } else if (entry.isSettled()) {
       String reason =
           "it has forgotten %s, but a majority of the mesh is here".formatted(other.forgotten());

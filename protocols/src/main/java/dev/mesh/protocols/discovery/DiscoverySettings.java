@@ -12,7 +12,7 @@ import java.util.List;
  *     #TICKS}
  */
 public record DiscoverySettings(String meshName, List<String> seeds, long contactTimeoutMillis) {
-  /** How many contacts a settled peer greets at each tick. */
+  /** How many contacts a peer greets at each tick, once its cluster has a majority. */
   static final int FANOUT = 3;
 
   /** How long an attempt to enter the cluster may take before the peer tries again. */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * A mesh that exists: all its founders have promised themselves to it.
+ * A mesh that exists: all its founders have promised to found it together (see {@link Bootstrap}).
  *
  * <p>If a majority of the peers is lost for good, an operator can make the remaining peers forget
  * the lost ones. The mesh then continues as a new generation with another id, and forgotten peers
@@ -41,7 +41,7 @@ public record FoundedMesh(MeshId id, FoundingSet founders, List<PeerId> forgotte
     return new FoundedMesh(MeshId.of(founders.members(), all), founders, List.copyOf(all));
   }
 
-  /** Returns the id of the first generation, which the logs of all generations carry. */
+  /** Returns the id of the first generation. The logs keep this id in all later generations. */
   public MeshId origin() {
     return by(founders).id();
   }

@@ -1,11 +1,11 @@
 /**
- * How peers find each other, found a mesh and enter its cluster. Three cores work together:
+ * How peers find each other, found a mesh and enter its cluster. Three state machines work together:
  *
  * <ul>
  *   <li>{@link dev.mesh.protocols.discovery.Discovery} greets contacts, learns of more contacts and
  *       refuses peers of other meshes. Begin here.
  *   <li>{@link dev.mesh.protocols.discovery.Bootstrap} founds a mesh with other peers, or joins
- *       one. The tests hold transcripts of it that can be read as examples.
+ *       one. Its test transcripts can be read as examples.
  *   <li>{@code ClusterEntry} brings the peer into the cluster of its mesh, and out of a wrong one.
  * </ul>
  *

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * under the key.
  *
  * <p><b>Deleted entries</b> must not come back from a peer that missed the deletion. Therefore a
- * deletion passes two stages:
+ * deletion goes through two stages:
  *
  * <ol>
  *   <li>A <b>tombstone</b> spreads like any other entry for {@link EntryLimits#tombstoneMillis}.
@@ -110,7 +110,7 @@ final class AppEntries {
   }
 
   /**
-   * Returns the grave of a deleted entry that another peer has sent; empty if it is not deleted.
+   * Returns the grave that supersedes an entry received from another peer; empty if there is no such grave.
    */
   Optional<AppEntry> newerGrave(AppEntry received) {
     return Optional.ofNullable(graves.get(received.key()))

@@ -56,8 +56,7 @@ public final class Gossip {
     record PeerKnown(PeerId peer) implements Input {}
 
     /**
-     * The current set of registered peers. Other peers still get answers, but this peer neither
-     * gossips with them nor waits for them. While the set is empty, every known peer counts.
+     * The current set of registered peers. Unregistered peers still get answers, but they are not chosen as partners, and they do not delay the clean-up of deleted entries. While the set is empty, every known peer counts as registered.
      */
     record Registered(Set<PeerId> peers) implements Input {
       public Registered {
@@ -119,7 +118,7 @@ public final class Gossip {
 
   private long round;
 
-  /** The round in which facts, entries or the set of failed peers were last found changed. */
+  /** The last round in which this peer noticed a change of the facts, the entries or the set of failed peers. */
   private long newsRound;
 
   /** The facts and entries of the last round, to notice changes. */
@@ -187,7 +186,7 @@ public final class Gossip {
     return List.copyOf(effects);
   }
 
-  /** Returns the facts of all known peers. They include this peer once it has published. */
+  /** Returns the facts of all known peers. This peer is included once it has published its own facts. */
   public HashTree<PeerFacts> peers() {
     return state.facts();
   }

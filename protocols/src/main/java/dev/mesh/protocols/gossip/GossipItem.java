@@ -1,6 +1,6 @@
 package dev.mesh.protocols.gossip;
 
-/** An item that gossip spreads. Of two items with one name, the one with the newer stamp wins. */
+/** An item that gossip spreads. If two items have the same name, the item with the newer stamp wins. */
 public sealed interface GossipItem permits PeerFacts, AppEntry {
   /** Returns the item's name, which is unique within its {@link GossipTree}. */
   String name();

@@ -29,7 +29,7 @@ final class GossipPartners {
 
   private Set<PeerId> distrusted = Set.of();
 
-  /** The registered peers; while it is empty, all known peers count as registered. */
+  /** The registered peers; while the set is empty, all known peers count as registered. */
   private Set<PeerId> registered = Set.of();
 
   GossipPartners(PeerId self) {
@@ -48,7 +48,7 @@ final class GossipPartners {
     withoutFacts.remove(peer);
   }
 
-  /** Returns whether the set has changed. */
+  /** Replaces the set of unreachable peers, and returns whether the set has changed. */
   boolean updateUnreachable(Set<PeerId> peers) {
     if (unreachable.equals(peers)) {
       return false;
@@ -86,7 +86,7 @@ final class GossipPartners {
     return unreachable.stream().noneMatch(this::isRegistered);
   }
 
-  /** Returns the number of registered peers besides this one, whether they are reachable or not. */
+  /** Returns the number of registered peers other than this peer, whether they are reachable or not. */
   int size(HashTree<PeerFacts> facts) {
     if (!registered.isEmpty()) {
       return registered.contains(self) ? registered.size() - 1 : registered.size();
@@ -134,7 +134,7 @@ final class GossipPartners {
     return !unreachable.contains(peer) && isRegistered(peer);
   }
 
-  /** Returns one random unreachable peer, or none, so that a healed partition is noticed. */
+  /** Returns one random unreachable peer, if there is any. Contacting that peer shows whether a partition has healed. */
   List<PeerId> sampleUnreachable(RandomSource random) {
     return random.sample(unreachable.stream().filter(this::isRegistered).toList(), 1);
   }

@@ -4,7 +4,7 @@ import java.util.Optional;
 
 /**
  * Decides when a peer publishes new facts about itself, and with which version. In a large mesh,
- * changes of measurements (load, counts, opinions) are published less often, so that the traffic of
+ * changes of measurements (load, neighbours, opinions) are published less often, so that the traffic of
  * a round does not grow with the number of peers. Other changes are published at once.
  */
 final class OwnFacts {

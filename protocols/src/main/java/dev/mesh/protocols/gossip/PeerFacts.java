@@ -9,10 +9,10 @@ import java.util.Set;
  * The facts that a peer publishes about itself.
  *
  * @param version assigned by {@link Gossip}
- * @param address {@code host:port} of its remoting
- * @param capabilities what tasks may require of it, such as {@code gpu}
- * @param neighbours its neighbours in the overlay
- * @param opinions how it rates other peers from its own experience, as scores in [0, 1]
+ * @param address {@code host:port} of the peer's Pekko remoting
+ * @param capabilities the peer's features that a task may require, such as {@code gpu}
+ * @param neighbours the peer's neighbours in the overlay
+ * @param opinions how the peer rates other peers from its own experience, as scores in [0, 1]
  */
 public record PeerFacts(
     PeerId peer,

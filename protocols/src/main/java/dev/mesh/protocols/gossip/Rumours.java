@@ -51,7 +51,7 @@ final class Rumours {
    * as sent.
    *
    * @param newest finds the newest version of an item
-   * @param maxBytes the size of the message; one item is returned even if it is larger
+   * @param maxBytes the size limit of the message; the first item is returned even if it exceeds the limit
    */
   List<GossipItem> next(
       BiFunction<GossipTree, String, Optional<? extends GossipItem>> newest,

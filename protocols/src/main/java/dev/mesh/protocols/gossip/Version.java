@@ -5,7 +5,7 @@ package dev.mesh.protocols.gossip;
  * within one incarnation, the greater counter is newer.
  *
  * @param incarnation grows with each start of the writer's process; 0 for entries of applications,
- *     whose counter is a clock
+ *     whose counter is a timestamp
  */
 public record Version(long incarnation, long counter) implements Comparable<Version> {
   @Override

@@ -1,7 +1,6 @@
 /**
  * Spreads information to all peers of a mesh without a central server. Begin with {@link
- * dev.mesh.protocols.gossip.Gossip}, which brings facts about every peer, and entries that
- * applications publish, to all peers. Its Javadoc lists which class holds which rule.
+ * dev.mesh.protocols.gossip.Gossip}, which spreads the facts about each peer and the entries that applications publish. Its Javadoc lists which class holds which rule.
  *
  * <p>{@link dev.mesh.protocols.simulation.GossipSimulation} runs a whole mesh.
  */

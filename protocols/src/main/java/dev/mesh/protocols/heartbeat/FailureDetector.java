@@ -13,14 +13,12 @@ import java.util.TreeSet;
  * Finds failed peers by pings, suspicion and confirmation: SWIM (Das et al. 2002, §4) with the
  * local health of Lifeguard (Dadgar et al. 2017) and the observers of Rapid (Suresh et al. 2018).
  *
- * <p>The observers of a peer ping it once in each interval, and at each tick while the peer owes an
- * answer or there is news. Silence has two consequences:
+ * <p>The observers of a peer ping it once in each interval. While a ping is unanswered or there are urgent updates to spread, they ping at each tick. Silence has two consequences:
  *
  * <ul>
  *   <li><b>The link counts as cut</b> after half the time-out. All peers learn which links are cut,
  *       because that decides who may write ({@link dev.mesh.protocols.partition.PartitionJudge}).
- *   <li><b>The peer is suspected</b> after the time-out. The observer asks the others, and declares
- *       the peer failed when a majority of its observers agrees. The accused peer refutes the
+ *   <li><b>The peer is suspected</b> after the time-out. The observer asks the peer's other observers, and declares the peer failed when a majority of the observers agrees. The accused peer refutes the
  *       accusation by raising its incarnation. If a peer restarts, its earlier life (the previous
  *       run of its process) counts as failed.
  * </ul>
@@ -43,7 +41,7 @@ import java.util.TreeSet;
  * <p>In a small mesh, where all peers observe each other, a minority cannot declare anybody failed.
  * In a larger mesh, a minority can declare a peer failed if the minority contains most of that
  * peer's observers. This does no harm: the consequences of a failure are committed by Raft groups,
- * and the accused refutes when the link is back.
+ * and the accused peer refutes the accusation when the link is back.
  *
  * <p>Not thread-safe. Holds one entry for each observed and each accused peer.
  */
@@ -67,7 +65,7 @@ public final class FailureDetector {
 
     record Received(long nowNanos, Heartbeat message) implements Input {}
 
-    /** This peer may write from now on, or may no longer write. The others learn of it. */
+    /** This peer may write from now on, or may no longer write. The detector reports the change to the other peers. */
     record VerdictChanged(long nowNanos, boolean writable) implements Input {}
   }
 
@@ -92,10 +90,10 @@ public final class FailureDetector {
     record PeerFailed(PeerId peer, Incarnation incarnation, PeerId by, Set<PeerId> confirmedBy)
         implements Effect {}
 
-    /** This peer was suspected and has refuted it. */
+    /** This peer was suspected and has refuted the suspicion. */
     record SuspicionRefuted(Incarnation accused, PeerId by) implements Effect {}
 
-    /** This peer was declared failed in its present life, and has refuted it. */
+    /** This peer was declared failed in its present life, and has refuted the accusation. */
     record FailureRefuted(Incarnation accused, PeerId by) implements Effect {}
 
     /**
@@ -168,7 +166,7 @@ public final class FailureDetector {
     return List.copyOf(effects);
   }
 
-  /** Returns the health of the other peers that are observed from here or were ever accused. */
+  /** Returns the health of the other peers that this peer observes or that were ever accused. */
   public Map<PeerId, Health> health() {
     Map<PeerId, Health> health = broadcasts.health();
     health.remove(self);
@@ -211,7 +209,7 @@ public final class FailureDetector {
   }
 
   /**
-   * Returns the score of {@link LocalHealth}: 0 if this peer is well, more if it distrusts itself.
+   * Returns the score of {@link LocalHealth}: 0 if this peer is healthy, and higher if this peer itself seems to be slow.
    */
   public int localHealth() {
     return localHealth.score();
@@ -236,7 +234,7 @@ public final class FailureDetector {
     links.updateOwn(observed.unheard(now));
   }
 
-  /** Subtracts a pause of this peer from the silence of all others, so that it accuses nobody. */
+  /** Subtracts a pause of this peer from the silence of all others, so that the pause causes no false accusations. */
   private void excuseOwnPause(long now) {
     long pauseNanos = pauses.detectPause(now);
     if (pauseNanos > 0) {
@@ -304,7 +302,7 @@ public final class FailureDetector {
     if (peer != null) {
       peer.markMessage(now);
     }
-    if (isLinkBack) { // tell all at once: they may need this link for a majority
+    if (isLinkBack) { // tell all peers now: they may need this link for a majority
       links.updateOwn(observed.unheard(now));
       observed.forEach((id, each) -> check(id, each, true, now));
     }
@@ -351,7 +349,7 @@ public final class FailureDetector {
     }
   }
 
-  /** Takes in an update. This is the only place where the known health of a peer changes. */
+  /** Applies an update. This is the only place where the known health of a peer changes. */
   private void learn(HealthUpdate update, boolean broadcast, long now) {
     PeerId id = update.peer();
     if (id.equals(self)) {
@@ -382,7 +380,7 @@ public final class FailureDetector {
     }
   }
 
-  /** Remembers an accusation, which the accused may have refuted before this peer received it. */
+  /** Remembers an accusation, and checks whether the accused peer has already refuted it. */
   private void recordAccusation(PeerId accuser, HealthUpdate update, long now) {
     PeerId accused = update.peer();
     ObservedPeer peer = observed.get(accused);
@@ -395,7 +393,7 @@ public final class FailureDetector {
     latest.ifPresent(it -> effects.addAll(accusations.findRefuted(accused, it, rings, now)));
   }
 
-  /** Refutes an accusation of this peer by raising its incarnation. */
+  /** Refutes an accusation against this peer by raising its incarnation. */
   private void refute(HealthUpdate accusation) {
     if (!own.isAccusedBy(accusation)) {
       return;

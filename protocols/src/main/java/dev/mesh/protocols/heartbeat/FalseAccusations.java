@@ -17,12 +17,10 @@ import java.util.TreeMap;
  * having restarted.
  *
  * <ul>
- *   <li><b>Which accusations count</b>: those that this peer has received from the accuser itself,
- *       because any peer could claim that another one made them. This peer must also observe the
+ *   <li><b>Which accusations count</b>: only accusations received directly from the accuser, because a forwarded accusation could be forged. This peer must also observe the
  *       accuser; otherwise it would see only the accuser's bad behaviour and never the good.
- *   <li><b>How often</b>: false accusations of the same peer count once, until {@link #MEMORY}
- *       time-outs have passed without another such accusation. A bad link makes an honest observer
- *       repeat them.
+ *   <li><b>How often</b>: false accusations against the same peer count once, until {@link #MEMORY}
+ *       time-outs have passed without another such accusation. The reason is that a bad link makes even an honest observer repeat its accusation.
  *   <li><b>Accusing most</b>: if a peer has falsely accused most of the peers that it observes, the
  *       accuser itself is at fault, and each accusation counts.
  * </ul>
@@ -47,7 +45,7 @@ final class FalseAccusations {
     /** Whether a refutation would prove the accusation false. */
     private boolean isOpen;
 
-    /** When an accusation of this pair was last proven false. */
+    /** When an accusation by this accuser against this accused peer was last proven false. */
     private Optional<Long> provenFalseAtNanos = Optional.empty();
 
     Accusation(Incarnation accused, boolean isOpen) {
@@ -85,14 +83,13 @@ final class FalseAccusations {
     this.memoryNanos = MEMORY * timeoutNanos;
   }
 
-  /** Forgets the accusations of all peers that are not in {@code accusers}. */
+  /** Forgets the accusations made by all peers that are not in {@code accusers}. */
   void retainAccusers(Collection<PeerId> accusers) {
     accusations.keySet().retainAll(accusers);
   }
 
   /**
-   * Remembers an accusation that {@code sender} has sent to this peer. Ignores what the sender only
-   * passes on.
+   * Remembers an accusation that {@code sender} has sent to this peer. Ignores accusations that the sender only forwards.
    *
    * @param isShared whether this peer also finds the accused silent; a refutation then proves
    *     nothing

@@ -13,11 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The latest {@link HealthUpdate} on each peer, and its broadcast. Updates travel with pings and
- * pongs, those that were sent least often first (SWIM, Das et al. 2002, §4.1). This peer sends each
+ * The latest {@link HealthUpdate} on each peer, and the progress of broadcasting it. Updates are piggybacked on pings and pongs; the updates sent least often go first (SWIM, Das et al. 2002, §4.1). This peer sends each
  * update {@link HeartbeatSettings#retransmissions} times.
  *
- * <p>Each message also repeats one current accusation, in turn, for peers that have missed it. A
+ * <p>Each message also repeats one of the current accusations, chosen round-robin, for peers that have missed it. A
  * message to an accused peer carries the accusation against that peer first (the buddy system of
  * Lifeguard, Dadgar et al. 2017, §IV.C).
  *
@@ -26,7 +25,7 @@ import java.util.TreeMap;
 final class HealthBroadcasts {
   private final TreeMap<PeerId, HealthUpdate> latest = new TreeMap<>();
 
-  /** Those of the latest updates that say {@code SUSPECT} or {@code FAILED}. */
+  /** The updates in {@link #latest} that say {@code SUSPECT} or {@code FAILED}. */
   private final TreeMap<PeerId, HealthUpdate> accusations = new TreeMap<>();
 
   /** How often the latest update on a peer was sent, while it is being broadcast. */
@@ -56,7 +55,7 @@ final class HealthBroadcasts {
     return accusations.containsKey(peer);
   }
 
-  /** Returns whether a failure is being broadcast, which must not wait for the next interval. */
+  /** Returns whether a failure is being broadcast. Such news must not wait for the next interval. */
   boolean hasUrgentNews() {
     return timesSent.keySet().stream().anyMatch(peer -> is(peer, Health.FAILED));
   }
@@ -83,7 +82,7 @@ final class HealthBroadcasts {
     timesSent.put(peer, 0);
   }
 
-  /** Broadcasts the latest update again if {@code received} shows that its sender has missed it. */
+  /** Broadcasts the latest update again if {@code received} shows that the sender has missed that update. */
   void correct(HealthUpdate received) {
     HealthUpdate known = latest.get(received.peer());
     if (known != null && received.health() != Health.UP && known.overrides(received)) {
@@ -91,7 +90,7 @@ final class HealthBroadcasts {
     }
   }
 
-  /** Takes the updates that the next message to {@code receiver} carries. */
+  /** Returns the updates for the next message to {@code receiver}, and counts them as sent. */
   List<HealthUpdate> takeFor(PeerId receiver) {
     Set<HealthUpdate> taken = new LinkedHashSet<>();
     if (accusations.containsKey(receiver)) {

@@ -28,7 +28,7 @@ public sealed interface Heartbeat {
   /**
    * Asks for a {@link Pong}.
    *
-   * @param sentAt nanoseconds of the sender's clock; the answer returns them
+   * @param sentAt the time of sending, in nanoseconds of the sender's clock; the answer echoes this value
    */
   record Ping(
       PeerId from,

@@ -3,8 +3,7 @@ package dev.mesh.protocols.heartbeat;
 import java.util.Comparator;
 
 /**
- * The incarnation number of SWIM (Das et al. 2002, §4.2), in two parts. A peer that starts again
- * has lost its tasks; a peer that refutes an accusation has not.
+ * The incarnation number of SWIM (Das et al. 2002, §4.2), in two parts. The parts distinguish a restart, in which a peer loses its tasks, from a refuted accusation, in which the peer keeps them.
  *
  * @param life grows with each start of the peer
  * @param refutation grows within a life when the peer refutes an accusation; only the peer itself
@@ -19,7 +18,7 @@ public record Incarnation(long life, long refutation) implements Comparable<Inca
     return new Incarnation(life, 0);
   }
 
-  /** Returns the incarnation that refutes accusations of this one. */
+  /** Returns the next incarnation, which refutes all accusations against this incarnation. */
   Incarnation next() {
     return new Incarnation(life, refutation + 1);
   }

@@ -8,7 +8,7 @@ import java.util.Set;
  *
  * @param life the {@link Incarnation#life} of the reporting peer
  * @param number the sequence number of the report within that life; the latest report wins
- * @param unheard at most {@value #MAX_UNHEARD}
+ * @param unheard the peers that the reporting peer does not hear, at most {@value #MAX_UNHEARD}
  */
 public record LinkReport(
     PeerId peer, long life, long number, Set<PeerId> unheard, boolean writable) {

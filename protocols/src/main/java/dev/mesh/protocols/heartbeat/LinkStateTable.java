@@ -12,8 +12,7 @@ import java.util.stream.Collectors;
 /**
  * The latest {@link LinkReport} of each peer: which links of the mesh are cut. Reports travel with
  * pings and pongs, also through third peers. So two peers that do not hear each other still learn
- * of the same cut links. A report is sent until all peers should have it, and for as long as it
- * names a cut link.
+ * of the same cut links. Each report is repeated often enough to reach all peers. A report that names a cut link is repeated until a newer report replaces it.
  *
  * <p>The table is empty in a mesh that is too large for all peers to observe each other.
  */
@@ -22,7 +21,7 @@ final class LinkStateTable {
   private final long life;
   private final Map<PeerId, LinkReport> latest = new TreeMap<>();
 
-  /** How often each report was sent, while it is news. */
+  /** How often each report was sent. A report is listed only until it has been repeated often enough. */
   private final Map<PeerId, Integer> timesSent = new HashMap<>();
 
   private ObserverRings rings = ObserverRings.NONE;
@@ -63,7 +62,7 @@ final class LinkStateTable {
   }
 
   /**
-   * Takes in a report from another peer. An outdated report shows that a peer has missed the latest
+   * Merges a report from another peer. An outdated report shows that a peer has missed the latest
    * one, which is then sent again.
    */
   void receive(LinkReport report) {
@@ -86,12 +85,12 @@ final class LinkStateTable {
     timesSent.put(report.peer(), 0);
   }
 
-  /** Returns whether there is news, which must not wait for the next interval. */
+  /** Returns whether a new report is being spread. Such a report must not wait for the next interval. */
   boolean hasNews() {
     return !timesSent.isEmpty();
   }
 
-  /** Takes the reports that the next message carries, those that were sent least often first. */
+  /** Returns the reports for the next message, and counts them as sent. The reports sent least often go first. */
   List<LinkReport> take() {
     List<LinkReport> taken =
         latest.values().stream()

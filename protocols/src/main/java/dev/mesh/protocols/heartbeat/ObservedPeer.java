@@ -10,10 +10,10 @@ final class ObservedPeer {
   /** The weight of a new value in the mean latency, as in TCP's round-trip time (RFC 6298). */
   private static final double NEW_VALUE_WEIGHT = 1.0 / 8;
 
-  /** When there was last a sign of life: a message of the peer, or an update that it is up. */
+  /** When there was last a sign of life: a message from the peer, or an update that it is up. */
   private long aliveAt;
 
-  /** When the last message of the peer came. A new peer counts as heard at first. */
+  /** When the last message from the peer arrived. A new peer counts as heard at first. */
   private long messageAt;
 
   private long pingedAt;
@@ -24,7 +24,7 @@ final class ObservedPeer {
   private OptionalDouble latency = OptionalDouble.empty();
 
   /**
-   * The observers that find the peer silent, and when they said so; empty unless it is suspected.
+   * The observers that find the peer silent, and when they said so; empty unless the peer is suspected.
    */
   private final TreeMap<PeerId, Long> confirmations = new TreeMap<>();
 
@@ -108,7 +108,7 @@ final class ObservedPeer {
     confirmations.clear();
   }
 
-  /** Drops the confirmations made before {@code sinceNanos} and returns who made the others. */
+  /** Drops the confirmations made before {@code sinceNanos} and returns the observers whose confirmations remain. */
   Set<PeerId> confirmedSince(long sinceNanos) {
     confirmations.values().removeIf(at -> at < sinceNanos);
     return confirmedBy();

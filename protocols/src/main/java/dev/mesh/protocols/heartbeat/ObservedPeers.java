@@ -36,7 +36,7 @@ final class ObservedPeers {
     }
   }
 
-  /** Returns null if this detector does not observe the peer. */
+  /** Returns what is known about the peer, or null if this detector does not observe the peer. */
   ObservedPeer get(PeerId peer) {
     return peers.get(peer);
   }

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * Determines which peers observe which. All peers that know the same mesh get the same result.
  *
  * <p>In a mesh of at most {@code observers + 1} peers, all peers observe each other. A larger mesh
- * has as many rings as a peer has observers. Each ring contains all peers in a different order, and
+ * has {@code observers} rings. Each ring contains all peers in a different order, and
  * a peer is observed by its successor on each ring (Suresh et al. 2018, "Stable and Consistent
  * Membership at Scale with Rapid", §4.1). So the load of a peer does not grow with the mesh. The
  * graph of observers is an expander, on which news reaches all peers after few hops. A peer has
@@ -106,7 +106,7 @@ public final class ObserverRings {
     return found.mapToObj(i -> peers[i]).toList();
   }
 
-  /** Returns a negative number if the peer is not in the mesh. */
+  /** Returns the index of the peer, or a negative number if the peer is not in the mesh. */
   private int index(PeerId peer) {
     return Arrays.binarySearch(peers, peer);
   }

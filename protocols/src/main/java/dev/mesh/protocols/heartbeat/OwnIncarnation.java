@@ -37,7 +37,7 @@ final class OwnIncarnation {
   }
 
   /**
-   * Returns what the detector declares after an accusation. When this peer first learns that it was
+   * Returns the effect that the detector emits after an accusation against this peer. When this peer first learns that it was
    * declared failed, the result is {@code FailureRefuted}, even if the peer has already refuted the
    * suspicion.
    */

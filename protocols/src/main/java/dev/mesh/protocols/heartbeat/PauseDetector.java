@@ -5,15 +5,14 @@ import java.util.Collection;
 import java.util.OptionalLong;
 
 /**
- * Notices that this process itself has paused (SIGSTOP, a long garbage collection), because its
- * ticks did not come. Times are nanoseconds.
+ * Detects pauses of this process (SIGSTOP, a long garbage collection) by noticing that a tick is late. Times are nanoseconds.
  */
 final class PauseDetector {
   private final long tickNanos;
   private final long toleranceNanos;
   private OptionalLong tickedAt = OptionalLong.empty();
 
-  /** When the last pause ended; empty once a majority has answered since. */
+  /** When the last pause ended; empty once a majority of the peers has answered after that pause. */
   private OptionalLong pauseEndedAt = OptionalLong.empty();
 
   /**
@@ -27,7 +26,7 @@ final class PauseDetector {
     this.toleranceNanos = toleranceNanos;
   }
 
-  /** Returns how long this process has paused until now; 0 if it has not. Reports a pause once. */
+  /** Returns the length of the pause that has just ended; 0 if there was no pause. Reports each pause once. */
   long detectPause(long nowNanos) {
     long lateNanos = tickedAt.isEmpty() ? 0 : nowNanos - tickedAt.getAsLong() - tickNanos;
     if (lateNanos <= toleranceNanos) {
@@ -38,7 +37,7 @@ final class PauseDetector {
     return lateNanos;
   }
 
-  /** Takes a tick and returns whether it was the first. */
+  /** Records a tick and returns whether it was the first. */
   boolean tick(long nowNanos) {
     boolean isFirst = tickedAt.isEmpty();
     tickedAt = OptionalLong.of(nowNanos);

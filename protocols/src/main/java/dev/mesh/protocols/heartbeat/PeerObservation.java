@@ -9,7 +9,7 @@ import java.util.Set;
 /**
  * A {@link FailureDetector}'s knowledge of a peer.
  *
- * @param by the source: the peer itself if it is up, otherwise its accuser
+ * @param by the source of {@code health}: the peer itself if it is up, otherwise its accuser
  * @param silent how long the peer has been silent; empty if this detector does not observe it
  * @param confirmedBy the observers that have confirmed the silence of a suspect to this peer
  * @param latency the mean round-trip time; empty before the first answer

@@ -4,7 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 
 /**
- * A request of a session for a lock, granted or waiting.
+ * A session's request for a lock. The request is either granted or waiting.
  *
  * @param token the fencing token; 0 while the request waits
  * @param at the time of the request in milliseconds since the epoch, for display

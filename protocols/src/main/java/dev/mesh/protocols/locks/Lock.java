@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * One lock. Claims are granted in the order of their requests: a claim never overtakes a waiting
+ * One lock with its requests ({@link Claim}s). Claims are granted in the order of their arrival: a claim never overtakes a waiting
  * claim, even if enough permits are free. So nobody starves.
  */
 final class Lock {

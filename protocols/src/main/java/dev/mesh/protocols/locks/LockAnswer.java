@@ -11,7 +11,7 @@ import dev.mesh.protocols.Bytes;
  * @param why the human-readable reason for a refusal
  */
 public record LockAnswer(Outcome outcome, long token, String why) {
-  /** The outcome of a command. The order is part of the binary form. */
+  /** The outcome of a command. The order of the constants is part of the binary form. */
   public enum Outcome {
     DONE,
     /** The session holds the lock. */
@@ -23,7 +23,7 @@ public record LockAnswer(Outcome outcome, long token, String why) {
      * withdrawn.
      */
     NOT_GRANTED,
-    /** There is no such session: it has ended, and what it held is released. */
+    /** There is no such session: it has ended, and its locks have been released. */
     NO_SESSION,
     REFUSED,
     /** The table has no room for the command now. */

@@ -23,7 +23,7 @@ public sealed interface LockCommand {
 
   record Renew(String session) implements LockCommand {}
 
-  /** Ends a session, and releases all that it holds. */
+  /** Ends a session, and releases all its locks. */
   record Close(String session) implements LockCommand {}
 
   /**
@@ -38,8 +38,7 @@ public sealed interface LockCommand {
    *
    * @param request the session's number for this request
    * @param waits whether to wait for the lock if others hold it
-   * @param joins whether the request takes over an earlier claim of the session, if there is one.
-   *     Otherwise the session competes with itself
+   * @param joins whether the request takes over the session's earlier {@link Claim} on this lock, if there is one. If false, the two requests compete for the lock, as requests of different sessions do
    * @param at the time of the request, for display
    */
   record Acquire(
@@ -53,7 +52,7 @@ public sealed interface LockCommand {
       implements LockCommand {}
 
   /**
-   * Withdraws a request. The answer is the grant if the request has the lock already.
+   * Withdraws a request. If the request has already been granted, the session keeps the lock, and the answer is {@code GRANTED}.
    *
    * @param joins as in {@link Acquire}
    */
@@ -66,13 +65,13 @@ public sealed interface LockCommand {
   /**
    * Releases a lock.
    *
-   * @param token the token of the grant; 0 for all of the session's claims on this lock, granted or
+   * @param token the fencing token of the grant; 0 to release all of the session's claims on this lock, granted or
    *     waiting
    */
   record Release(String session, String lock, long token) implements LockCommand {}
 
   /**
-   * Makes all later fencing tokens higher than {@code floor}, after a restore. Belongs to no
+   * Makes all later fencing tokens higher than {@code floor}. This command is used after a restore, and belongs to no
    * session.
    */
   record RaiseTokens(long floor) implements LockCommand {

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * commands in the same order. Not thread-safe.
  *
  * <p>A lock belongs to a session. When the session ends, everything that it holds is released.
- * Every grant has a fencing token that is greater than all before it.
+ * Every grant has a fencing token that is greater than all earlier tokens.
  */
 public final class LockTable {
   static final int MAX_SESSIONS = 10_000;
@@ -123,7 +123,7 @@ public final class LockTable {
         sessions.putIfAbsent(
             command.session(), new Session(command.owner(), command.timeoutMillis()));
     if (known != null) {
-      known.renewals++; // the owner counts its lease from the repeated command
+      known.renewals++; // a renewal: the owner's lease starts when it sent this retry
     }
     return LockAnswer.DONE;
   }
@@ -233,7 +233,7 @@ public final class LockTable {
   }
 
   /**
-   * Returns the next locks in use after a name, in the order of their names. The list fits into one
+   * Returns one page of the locks in use, sorted by name and starting after the name {@code after}. The list fits into one
    * message between peers, and is empty only if no lock follows.
    */
   public List<LockView> locksAfter(String after) {

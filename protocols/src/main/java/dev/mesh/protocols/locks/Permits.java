@@ -4,15 +4,15 @@ package dev.mesh.protocols.locks;
  * The share of a lock that a client asks for. An exclusive lock takes all permits, while a shared
  * lock or a semaphore takes one permit.
  *
- * @param all the number of permits that the lock has; the same for all of its clients
+ * @param all the number of permits that the lock has; all clients of the lock must give the same number
  */
 public record Permits(int wanted, int all) {
-  /** The permits of a lock for readers and writers. */
+  /** The number of permits of a read-write lock. */
   private static final int SHARED = 1 << 20;
 
   public static final Permits EXCLUSIVE = new Permits(SHARED, SHARED);
 
-  /** One of many readers. */
+  /** The single permit that a reader takes from a read-write lock. */
   public static final Permits ONE_READER = new Permits(1, SHARED);
 
   /** Returns one permit of a semaphore. */
@@ -27,7 +27,7 @@ public record Permits(int wanted, int all) {
     }
   }
 
-  /** Returns whether a lock with this number of permits is for readers and writers. */
+  /** Returns whether a lock with this number of permits is a read-write lock rather than a semaphore. */
   public static boolean isForReaders(int all) {
     return all == SHARED;
   }

@@ -16,15 +16,15 @@ final class ActiveView {
   private static final int DISTRUST_RANK = 100;
   private static final int ZONE_RANK = 50;
 
-  /** A neighbour and what it said last. */
+  /** A neighbour, with the data from its latest messages. */
   static final class Neighbour {
     Candidate candidate;
     final long position;
 
-    /** The number of rounds since its last message. */
+    /** The number of rounds since the neighbour's last message. */
     int silentRounds;
 
-    /** The number of its own neighbours. */
+    /** How many neighbours this neighbour has. */
     int degree;
 
     private Neighbour(Candidate candidate, int degree) {
@@ -112,7 +112,7 @@ final class ActiveView {
 
   /**
    * Returns the least useful neighbour among those that match {@code mayGo}; none if all of them
-   * are next to this peer on the ring. Distrusted peers go first, then peers of an over-represented
+   * are next to this peer on the ring. Distrusted peers are chosen first, then peers of an over-represented
    * zone, then peers with many neighbours.
    */
   List<Candidate> leastUseful(
@@ -134,7 +134,7 @@ final class ActiveView {
     return random.sample(found, 1);
   }
 
-  /** Returns the rank of a neighbour for removal. The highest rank goes first. */
+  /** Returns the rank of a neighbour for removal. The neighbour with the highest rank is removed first. */
   private int rank(Neighbour it, Set<PeerId> distrusted) {
     boolean isOwnZoneFrequent = countInOwnZone() > size() / 2;
     int distrust = distrusted.contains(it.candidate.peer()) ? DISTRUST_RANK : 0;

@@ -4,9 +4,9 @@ package dev.mesh.protocols.overlay;
 final class PendingNeighbour {
   /** Why the candidate was asked. */
   enum Purpose {
-    /** It is nearer on the ring than the present neighbours, and may replace another neighbour. */
+    /** The candidate is nearer on the ring than the present neighbours, and may replace another neighbour. */
     RING,
-    /** It is in another zone, and may replace a neighbour in this peer's zone. */
+    /** The candidate is in another zone, and may replace a neighbour in this peer's zone. */
     OTHER_ZONE,
     /** This peer has too few neighbours. */
     MORE
@@ -15,7 +15,7 @@ final class PendingNeighbour {
   final Candidate candidate;
   final Purpose purpose;
 
-  /** The number of rounds since it was first asked. */
+  /** The number of rounds since the candidate was first asked. */
   int rounds;
 
   PendingNeighbour(Candidate candidate, Purpose purpose) {

@@ -18,8 +18,7 @@ import java.util.TreeSet;
  *   <li><b>The majority side</b> is the largest set of registered peers that all hear each other
  *       ({@link Clique}), if that set is a strict majority of the registry. Peers tell each other
  *       which peers they do not hear, so they all find the same side. If a single link is cut, one
- *       of its two ends is on the majority side and the other is not. A peer that returns does not
- *       take the place of one that already writes.
+ *       of its two ends is on the majority side and the other is not. If two such sets have the same size, the set with more writable peers wins, so a returning peer does not displace a peer that already accepts writes.
  *   <li><b>Writes</b> ({@code nextVerdict}): a peer on the majority side may write at once. Any
  *       other peer turns read-only after {@code readOnlyAfterMillis}, or at once if its process was
  *       paused. A peer that is not registered yet is treated as part of the majority side if it
@@ -38,7 +37,7 @@ public final class PartitionJudge {
   public static final long INTERVAL_MILLIS = 300;
 
   /**
-   * A member that answers heartbeats, but not the cluster, is removed after this many times {@code
+   * A member that answers heartbeats, but is unreachable for Pekko's cluster, is removed after this many times {@code
    * agreementMillis}.
    */
   private static final int CLUSTER_ONLY_LOSS_FACTOR = 10;
@@ -46,7 +45,7 @@ public final class PartitionJudge {
   /**
    * All that the judge knows at one moment.
    *
-   * @param nowMillis a monotonic clock
+   * @param nowMillis the current time of a monotonic clock
    * @param registry the peers that the mesh has registered
    */
   public record Input(
@@ -61,8 +60,8 @@ public final class PartitionJudge {
    *
    * @param live this peer and all others that have neither stopped nor failed; empty until the
    *     heartbeats have begun
-   * @param unheard for each peer, the peers that it says it does not hear
-   * @param writable the peers that say that they may write
+   * @param unheard for each peer, the peers that it does not hear, according to its latest report
+   * @param writable the peers that report themselves as writable
    * @param inTouch whether a majority has answered this peer since its last pause
    */
   public record Connectivity(
@@ -89,7 +88,7 @@ public final class PartitionJudge {
 
   /** The effects that the host has to carry out. */
   public sealed interface Effect {
-    /** This peer may do more, or less, than before. */
+    /** The verdict on whether this peer may write has changed, or its reason has. */
     record VerdictChanged(Verdict verdict) implements Effect {}
 
     /** Remove these members from the cluster, because the majority side has lost them. */
@@ -273,8 +272,7 @@ public final class PartitionJudge {
   }
 
   /**
-   * Returns whether the side has lost a member. Heartbeats decide about registered members. The
-   * cluster decides about others, such as the old actor system of a peer that has started again
+   * Returns whether the side has lost a member. For registered members, the heartbeats decide. The cluster's failure detector decides for other members, such as the old actor system of a peer that has started again
    * elsewhere.
    */
   private boolean isLost(PeerId member) {

@@ -34,7 +34,7 @@ public final class ClientTable implements OrderedService {
 
   private final Machine machine;
 
-  /** In the order of each lane's first request, which is the same at all replicas. */
+  /** The last reply of each lane, ordered by the lane's first request. This order is the same at all replicas. */
   private final Map<Lane, Reply> replies = new LinkedHashMap<>();
 
   public ClientTable(Machine machine) {
@@ -48,7 +48,7 @@ public final class ClientTable implements OrderedService {
       Reply last = replies.get(request.lane());
       if (last == null || request.number() > last.number()) {
         Bytes answer = machine.execute(request.lane().client(), request.command());
-        // The view stays out of the state: replicas may commit a batch in different views.
+        // Stored replies have view 0, because replicas may commit a batch in different views.
         Reply reply = new Reply(0, request.lane(), request.number(), answer);
         replies.put(request.lane(), reply);
         fresh.add(reply);

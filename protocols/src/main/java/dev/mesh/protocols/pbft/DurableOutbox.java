@@ -12,7 +12,7 @@ import java.util.List;
  * restarted replica never contradicts a message that it has sent.
  */
 final class DurableOutbox {
-  /** While the disk hangs, further messages are dropped. Retransmission makes up for them. */
+  /** The maximum number of messages that wait for the disk. Further messages are dropped, and {@link Retransmission} sends them again later. */
   static final int MAX_HELD = 4096;
 
   private record Held(long write, Runnable action) {}

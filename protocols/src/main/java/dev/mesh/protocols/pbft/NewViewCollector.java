@@ -19,7 +19,7 @@ import java.util.TreeMap;
 
 /**
  * Collects what the next primary needs: VIEW-CHANGEs, and the batches that their certificates name.
- * A VIEW-CHANGE counts only when all its batches are here. So a faulty replica cannot block the
+ * A VIEW-CHANGE counts only when this replica has all of its batches. So a faulty replica cannot block the
  * view with a batch that nobody has.
  */
 final class NewViewCollector {

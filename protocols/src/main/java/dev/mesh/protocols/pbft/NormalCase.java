@@ -106,7 +106,7 @@ final class NormalCase {
         .ifPresent(it -> state.outbox.send(other.signer(), it.signed()));
   }
 
-  /** Takes a batch that is committed at another replica. Its certificate counts in any view. */
+  /** Accepts a batch that another replica has committed. The batch's certificate is valid in any view. */
   void onCommitted(CertifiedBatch batch) {
     if (state.isWithinWatermarks(batch.certificate().sequence())) {
       state.slot(batch.certificate().sequence()).committed = Optional.of(batch);

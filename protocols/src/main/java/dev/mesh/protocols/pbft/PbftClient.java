@@ -19,8 +19,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * A client of a pBFT group (§4.1). It signs each request and sends it to the primary. Without an
- * answer, it sends the request to all replicas. It accepts an answer once f + 1 replies match. Not
+ * A client of a pBFT group (§4.1). It signs each request and sends it to the primary. If no answer arrives, the client sends the request to all replicas. It accepts an answer once f + 1 replies match. Not
  * thread-safe.
  *
  * @param <C> the host's handle for a call
@@ -53,7 +52,7 @@ public final class PbftClient<C> {
   private long view;
 
   /**
-   * @param firstNumber greater than the numbers of all earlier requests with this key
+   * @param firstNumber the number of the first request; must be greater than the numbers of all earlier requests that were signed with the same key
    */
   public PbftClient(ReplicaSet group, Signatures keys, long firstNumber) {
     this.group = group;
@@ -69,7 +68,7 @@ public final class PbftClient<C> {
     return pending.isEmpty();
   }
 
-  /** Begins a call. There must be a free lane; each lane carries one request at a time. */
+  /** Begins a call. There must be a free {@link Lane}; each lane carries one request at a time. */
   public PbftEffect.Send propose(Bytes command, C call) {
     int lane = busyLanes.nextClearBit(0);
     busyLanes.set(lane);

@@ -80,7 +80,7 @@ final class PbftState {
     return Optional.ofNullable(log.get(sequence)).flatMap(slot -> slot.committed);
   }
 
-  /** Returns the number up to which all batches are committed. */
+  /** Returns the sequence number up to which all batches are committed. */
   long committed() {
     long sequence = Math.max(executed, lowWatermark());
     while (committedAt(sequence + 1).isPresent()) {
@@ -99,7 +99,7 @@ final class PbftState {
     return vote.sign(group.groupId(), keys);
   }
 
-  /** Accuses the signer of two votes if they contradict each other. */
+  /** Compares two votes of one replica, and reports that replica as faulty if the votes contradict each other. */
   void compare(SignedVote first, SignedVote second) {
     if (first.vote().contradicts(second.vote()) && accused.add(first.signer())) {
       outbox.add(new PbftEffect.Accuse(new Equivocation(group.groupId(), first, second)));

@@ -40,7 +40,7 @@ final class Retransmission {
     this.viewChanges = viewChanges;
   }
 
-  /** Forwards the oldest requests, because a faulty client may have kept them from the primary. */
+  /** Forwards each client's oldest request to the primary, because a faulty client may have sent the request only to the backups. */
   void onTick() {
     answered.clear();
     fetches.clear();

@@ -74,7 +74,7 @@ final class ViewChanges {
     want(state.view + 1);
   }
 
-  /** Joins a view change that f + 1 others want: at least one of them is correct. */
+  /** Joins a view change once f + 1 other replicas want it, because at least one of those replicas is correct. */
   void onWanted(PeerId from, long view) {
     if (view > wantedByOthers.getOrDefault(from, 0L)) {
       wantedByOthers.put(from, view);
@@ -120,7 +120,7 @@ final class ViewChanges {
     state.outbox.write(new DiskRecord(DiskRecord.Kind.VIEW, DiskRecord.PERMANENT, views));
   }
 
-  /** Gives this replica's VIEW-CHANGE to the primary, if the view has not begun. */
+  /** Sends this replica's VIEW-CHANGE to the primary, if the view has not begun. */
   void resume() {
     if (state.isActive || !state.mayVote) {
       return;

@@ -3,10 +3,10 @@ package dev.mesh.protocols.placement;
 /**
  * The weights of the parts of a bid's score. Each is 0 to 1, and their sum is 1.
  *
- * @param capability for the match of the bidder's capabilities
- * @param capacity for its free capacity
- * @param performance for the results of its earlier tasks
- * @param resources for its free processor time and memory
+ * @param capability the weight of the bidder's capability match
+ * @param capacity the weight of the bidder's free capacity
+ * @param performance the weight of the results of the bidder's earlier tasks
+ * @param resources the weight of the bidder's free processor time and memory
  */
 public record AuctionWeights(
     double capability, double capacity, double performance, double resources) {

@@ -4,8 +4,7 @@ import dev.mesh.protocols.PeerId;
 import java.util.Set;
 
 /**
- * A peer that runs tasks, as described by its standing bid (its current offer to run tasks). Shares
- * are from 0 to 1.
+ * A peer that runs tasks, as described by its standing bid (its current offer to run tasks). A share is a fraction from 0 to 1.
  */
 public interface Bidder {
   PeerId peer();
@@ -29,7 +28,7 @@ public interface Bidder {
   /** Returns the peer's reputation, which other peers have observed and gossiped. */
   double reputation();
 
-  /** Returns how the peer has lately run tasks of a kind, by its own account. */
+  /** Returns the peer's recent performance for a kind of task, as reported by the peer itself. */
   Performance performance(String kind);
 
   /** Returns the free share of processor time or memory, whichever is smaller. */

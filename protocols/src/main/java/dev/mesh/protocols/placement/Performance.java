@@ -27,7 +27,7 @@ public record Performance(double successRate, OptionalDouble runMillis) {
         average(successRate, 1), OptionalDouble.of(average(runMillis.orElse(millis), millis)));
   }
 
-  /** Keeps the duration, so that a peer that fails at once does not count as fast. */
+  /** Returns the performance after a failed run. The average duration is unchanged, so failing quickly does not make a peer look fast. */
   public Performance afterFailure() {
     return new Performance(average(successRate, 0), runMillis);
   }

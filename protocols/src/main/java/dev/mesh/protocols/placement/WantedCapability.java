@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * A capability that a task asks for, written as {@code NAME[:required|:preferred][:WEIGHT]}. {@link
  * CapabilityMatch} has the rules.
  *
- * @param weight the importance among the task's capabilities, 1 to 100; 1 if the text has none
+ * @param weight the importance among the task's capabilities, 1 to 100; 1 if no weight is given
  */
 public record WantedCapability(String name, Level level, int weight) {
   private static final Pattern FORM =

@@ -36,8 +36,7 @@ final class AppendReceiver {
   }
 
   /**
-   * Answers a short heartbeat from the leader of the current term. A replica that has not accepted
-   * a full heartbeat in this term does not answer, so that the leader sends a full one.
+   * Answers a short heartbeat from the leader of the current term. A replica that has not accepted an {@link Message.AppendEntries} in this term does not answer. The leader then sends a full heartbeat.
    */
   void confirm(PeerId leader) {
     if (agreesWithLeader()) {
@@ -78,7 +77,7 @@ final class AppendReceiver {
   }
 
   /**
-   * Returns whether this log has the entry before the new ones. Compacted entries were committed,
+   * Returns whether this log has the entry that precedes the entries of an append message. Compacted entries were committed,
    * so they agree at all members.
    */
   private boolean agreesAt(long prevIndex, long prevTerm) {

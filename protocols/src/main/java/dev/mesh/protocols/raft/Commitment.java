@@ -56,9 +56,9 @@ final class Commitment {
   }
 
   /**
-   * Applies the follower's commit rule: the leader's commit index counts.
+   * Applies the follower's commit rule: the follower adopts the leader's commit index.
    *
-   * @param index the leader's commit index, or the last entry where both logs agree if that is less
+   * @param index the leader's commit index, or the last index at which both logs agree, whichever is lower
    */
   void advanceTo(long index) {
     committed = Math.max(committed, index);

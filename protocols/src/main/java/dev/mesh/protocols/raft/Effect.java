@@ -54,7 +54,7 @@ public sealed interface Effect {
   record Proposed(long id, long index, long term) implements Effect {}
 
   /**
-   * Answers {@link Input.Reconfigure}: the change is committed, at entry {@code index} or before.
+   * Answers {@link Input.Reconfigure}: the change is committed, and its log index is at most {@code index}.
    */
   record Reconfigured(long id, long index) implements Effect {}
 
@@ -85,8 +85,7 @@ public sealed interface Effect {
    * snapshot was opened again.
    *
    * @param to the follower that needs the snapshot
-   * @param mark the snapshot to continue; empty to open a new one and close any other for this
-   *     follower
+   * @param mark the snapshot to continue; if empty, the host closes this follower's current snapshot, if any, and opens a new snapshot
    */
   record ReadChunk(PeerId to, Optional<SnapshotMark> mark, long offset) implements Effect {}
 

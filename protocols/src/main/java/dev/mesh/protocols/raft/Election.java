@@ -10,12 +10,11 @@ import java.util.TreeSet;
  * Leader election (§5.2, §5.4.1) with pre-vote (thesis §9.6).
  *
  * <ul>
- *   <li>{@link #isGrantedBy}: only the votes of voters count. {@link Membership} says who they are.
+ *   <li>{@link #isGrantedBy}: only the votes of voters count. {@link Membership} lists the voters.
  *   <li>{@link #voteRequested}: a candidate gets a vote if this replica has not voted for another
  *       one in the term and the candidate's log is at least as up to date.
  *   <li>{@link #disregards}: a replica that has just heard from its leader ignores candidates.
- *   <li>{@link #mayCampaign}: a voter may stand for election, and so may a removed one until its
- *       removal is committed.
+ *   <li>{@link #mayCampaign}: a voter may stand for election, and a removed voter may still do so until its removal is committed.
  * </ul>
  *
  * <p>A follower's election timer runs twice. In the first run, which lasts the minimum election
@@ -92,9 +91,7 @@ final class Election {
   }
 
   /**
-   * Returns whether this replica may stand for election. A voter may. A removed replica may also
-   * campaign until it knows that its removal is committed, because no other replica may be able to
-   * commit the removal (thesis §4.2.2). A replica that is about to stop may not.
+   * Returns whether this replica may stand for election. Voters may campaign. A removed voter may also campaign until it knows that its removal is committed, because it might be the only replica that can commit the removal (thesis §4.2.2). A replica that is about to stop never campaigns.
    */
   boolean mayCampaign() {
     boolean counts =

@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * The fast path for the heartbeats of an idle group; see {@link Raft#stepIdle}. Each method first
  * checks that the usual path, through {@link ServerRules#receive} or {@link
- * ServerRules#timerFired}, would do nothing more.
+ * ServerRules#timerFired}, would have exactly the same effects.
  */
 final class IdleHeartbeats {
   private final RaftState state;

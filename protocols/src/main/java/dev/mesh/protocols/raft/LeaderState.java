@@ -15,9 +15,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The leader's side of log replication (§5.3): which followers there are, what their answers mean,
- * and which rounds of heartbeats a majority has answered. {@link Replicator} sends what the
- * followers lack. One object lives as long as one leadership.
+ * The leader's side of log replication (§5.3): tracks the followers, handles their answers, and records which rounds of heartbeats a majority has answered. {@link Replicator} sends what the
+ * followers lack. A replica creates a new instance each time it becomes the leader.
  */
 final class LeaderState {
   private final RaftState state;
@@ -275,7 +274,7 @@ final class LeaderState {
         && follower.isUpToDate(state.log.lastIndex(), commitment.committed());
   }
 
-  /** Returns to frequent heartbeats, which soon repair the loss of a message. */
+  /** Switches back to frequent heartbeats, so that a lost message is detected soon. */
   private void endIdleness() {
     if (idle) {
       idle = false;
@@ -326,7 +325,7 @@ final class LeaderState {
     return ++round;
   }
 
-  /** Returns whether a majority has answered a heartbeat of this round or a later one. */
+  /** Returns whether a majority has answered a heartbeat of {@code askedRound} or of a later round. */
   boolean isAnswered(long askedRound) {
     int answers = ownVote();
     for (Map.Entry<PeerId, Progress> follower : followers.entrySet()) {
@@ -368,7 +367,7 @@ final class LeaderState {
   }
 
   /**
-   * Returns the voter that should lead next: the one with the longest log among those that answer.
+   * Returns the voter that should lead next: the responsive voter with the longest log.
    *
    * @param unable a voter that failed to take over; it is chosen only if there is no other
    */

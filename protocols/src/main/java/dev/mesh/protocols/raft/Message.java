@@ -109,7 +109,7 @@ public sealed interface Message {
    * Rejects an append message, because the follower lacks the entry at {@code prevIndex} or knows a
    * later term.
    *
-   * @param prevIndex from the message that is answered
+   * @param prevIndex the {@code prevIndex} of the rejected message
    * @param conflictTerm the term of the follower's entry at {@code prevIndex}; 0 if its log is
    *     shorter
    * @param conflictIndex the follower's first entry of that term; if its log is shorter, the index
@@ -130,13 +130,12 @@ public sealed interface Message {
   /**
    * Answers a {@link ShortHeartbeat}.
    *
-   * @param term the sender's term; a later one than the leader's ends the leadership
+   * @param term the sender's term; if this term is later than the leader's term, the leader steps down
    */
   record ShortHeartbeatResponse(long term) implements Message {}
 
   /**
-   * Carries one chunk of a snapshot (InstallSnapshot, §7). Only the chunk of an empty snapshot is
-   * empty.
+   * Carries one chunk of a snapshot (InstallSnapshot, §7). A chunk is empty only if the whole snapshot is empty.
    *
    * @param offset where the chunk begins in the snapshot, in bytes
    * @param checksum CRC-32C of the chunk, its offset, {@code last}, and the index and term of the

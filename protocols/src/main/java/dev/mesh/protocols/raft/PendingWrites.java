@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records that wait to be written, writes that are under way, and messages that must not leave
+ * Tracks the log records that are not written yet, the writes in progress, and the messages that must not leave
  * before a write is on disk. Votes and acknowledgements go through {@link #sendOnceDurable}.
  *
  * <p>Invariants: {@code persistedIndex <= lastIndex}; every held message waits for a batch that is
@@ -32,7 +32,7 @@ final class PendingWrites {
   private final RaftLog log;
   private final List<LogRecord> gathered = new ArrayList<>();
 
-  /** Entries that were appended last. They become one record. */
+  /** The most recently appended entries, which will be written as one log record. */
   private final List<Entry> appended = new ArrayList<>();
 
   private Deque<Write> underWay = new ArrayDeque<>();
@@ -59,7 +59,7 @@ final class PendingWrites {
     return hardStateBatch <= persistedBatch;
   }
 
-  /** Records a new term or vote. A vote right after its term shares one record with it. */
+  /** Records a new term or vote. If a vote directly follows a change of term, both are written as one record. */
   void hardState(HardState state) {
     int last = gathered.size() - 1;
     if (appended.isEmpty() && last >= 0 && gathered.get(last) instanceof LogRecord.TermAndVote) {

@@ -70,8 +70,7 @@ final class Progress {
   /**
    * Creates the progress of a follower whose log is unknown.
    *
-   * @param incarnation the incarnation of the follower's replica; empty to take that of the first
-   *     replica that answers
+   * @param incarnation the incarnation of the follower's replica; if empty, the incarnation is taken from the first answer
    * @param lastIndex the last entry of the leader's log
    */
   Progress(RaftSettings settings, OptionalLong incarnation, long lastIndex) {
@@ -81,7 +80,7 @@ final class Progress {
     this.catchUp = new CatchUp(settings, lastIndex);
   }
 
-  /** Returns whether the answer comes from the replica that this object describes. */
+  /** Returns whether {@code answering} is the incarnation of the replica that this object tracks. If no incarnation is known yet, adopts {@code answering}. */
   boolean isOf(long answering) {
     if (incarnation.isEmpty()) {
       incarnation = OptionalLong.of(answering);
@@ -227,8 +226,7 @@ final class Progress {
 
   /**
    * Returns whether the follower's log ends before an entry that it has acknowledged, because its
-   * disk was replaced by an older copy. Answers to messages from before that acknowledgement prove
-   * nothing.
+   * disk was replaced by an older copy. Ignores the rejection of a message that may have been sent before that acknowledgement.
    */
   boolean hasForgotten(Message.AppendRejected answer) {
     boolean isShorter = answer.conflictTerm() == 0 && answer.conflictIndex() <= match;
@@ -260,7 +258,7 @@ final class Progress {
   }
 
   /**
-   * Records that the logs differ at {@code prevIndex}. Ignores answers to earlier messages.
+   * Records that the logs differ at {@code prevIndex}. Ignores outdated rejections.
    *
    * @param hint the entry to try next
    */
@@ -321,8 +319,7 @@ final class Progress {
   }
 
   /**
-   * Decides whether a follower is fast enough to become a voter (thesis §4.2.1). Replication to it
-   * is divided into rounds; a round ends when the follower has all entries that the log had when
+   * Decides whether a follower is fast enough to become a voter (thesis §4.2.1). Replication to the follower is divided into rounds; a round ends when the follower has all entries that the log had when
    * the round began. The follower has caught up if its last round was shorter than an election
    * timeout. Time is counted in heartbeats.
    */

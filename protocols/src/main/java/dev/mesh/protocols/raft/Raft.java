@@ -37,8 +37,7 @@ import java.util.Optional;
  * </ul>
  *
  * <p>The host passes inputs to {@link #step} and then calls {@link #flush} once for all of them, so
- * that many proposals share one write and one message to each follower. It carries out the returned
- * effects in order. After an {@link IllegalStateException} an invariant is broken, and the host
+ * that many proposals share one write and one message to each follower. The host carries out the returned effects in order. An {@link IllegalStateException} means that an invariant is broken, and the host
  * must stop using this object.
  *
  * <p>An idle group only exchanges heartbeats. {@link #stepIdle} handles them at almost no cost, so
@@ -142,7 +141,7 @@ public final class Raft {
   }
 
   /**
-   * Handles a short heartbeat, the answer to one, or a timer of the leader, if the group is idle.
+   * Handles an input of an idle group: a short heartbeat, its answer, or a timer of the leader.
    * This has the same results as {@link #step} and {@link #flush}.
    *
    * @return the effects; an empty optional if the group is not idle: then call {@link #step} and
@@ -261,8 +260,7 @@ public final class Raft {
   }
 
   /**
-   * Returns the index of the entry with {@link #membership}, or of the snapshot that contains it; 0
-   * at first.
+   * Returns the index of the entry or snapshot that contains {@link #membership}; 0 for the initial membership.
    */
   public long membershipIndex() {
     return state.memberships.latestIndex();

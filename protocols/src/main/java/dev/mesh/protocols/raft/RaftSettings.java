@@ -26,7 +26,7 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    * @param electionTimeoutMinMillis the shortest silence after which a follower campaigns; for this
    *     long after a message from the leader, a follower ignores candidates (thesis §4.2.3)
    * @param electionTimeoutMaxMillis the longest such silence; each timeout is drawn at random
-   *     between the two (§5.2)
+   *     between the minimum and the maximum (§5.2)
    * @param heartbeatMillis time between two heartbeats of a leader, at most half of the minimum
    *     election timeout
    */
@@ -89,8 +89,7 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    * @param maxLogBytes the maximum size of the entries in memory, which pile up if the state
    *     machine is slow to store its state; above this, a leader refuses proposals and a follower
    *     ignores entries
-   * @param maxBytesPerApply the maximum size of the entries that the state machine gets at once; a
-   *     larger entry comes alone
+   * @param maxBytesPerApply the maximum size of the entries that the state machine gets at once; a larger entry is applied alone
    */
   public record LogLimits(
       int maxEntryBytes, long maxUncommittedBytes, long maxLogBytes, int maxBytesPerApply) {
@@ -113,7 +112,7 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    *     refused
    * @param fromLease whether a leader may answer reads without new heartbeats if it has just heard
    *     from a majority (thesis §6.4.1). Such reads are linearizable only while no two clocks of
-   *     the group drift apart by more than the margin within an election timeout. {@code fromLease}
+   *     the group drift apart by more than {@code leaseMarginMillis} within an election timeout. {@code fromLease}
    *     must be the same at all members
    * @param leaseMarginMillis how much shorter a lease is than the minimum election timeout
    */

@@ -67,8 +67,7 @@ final class RaftState {
   }
 
   /**
-   * Installs the state machine's snapshot in the log, if a crash came after the state machine had
-   * installed the snapshot and before the log had recorded it.
+   * Completes the installation of a snapshot after a crash. If the state machine has installed a snapshot that the log has not recorded, records the snapshot in the log.
    */
   private void adoptSnapshotThatTheLogMissed(SnapshotMark machine) {
     if (log.matches(machine.index(), machine.term())) {
@@ -109,7 +108,7 @@ final class RaftState {
     return membership().isVoter(self, incarnation);
   }
 
-  /** Returns whether this replica was a voter until the latest change. */
+  /** Returns whether this replica was a voter before the latest change of membership. */
   boolean wasVoter() {
     return memberships.wasVoter(self, incarnation);
   }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * Changes of membership on the leader (thesis §4.1 to §4.3). {@link #objectionTo} has the rules:
  *
  * <ul>
- *   <li>One voter comes or goes at a time, so that every majority before the change shares a voter
+ *   <li>Only one voter is added or removed at a time, so that every majority before the change shares a voter
  *       with every majority after it.
  *   <li>A change starts only when the previous one is committed.
  *   <li>A change starts only when an entry of the leader's own term is committed. Otherwise two
@@ -23,7 +23,7 @@ import java.util.TreeMap;
  *   <li>Only a learner that has caught up becomes a voter.
  * </ul>
  *
- * <p>A voter that has lost its replica becomes a learner without a request.
+ * <p>If a voter has lost its replica, the leader automatically demotes that voter to a learner.
  */
 final class Reconfiguration {
   private final RaftState state;
@@ -53,7 +53,7 @@ final class Reconfiguration {
 
   private void begin(Membership next) {
     replication.append(EntryType.CONFIGURATION, withIncarnations(next).toBytes());
-    replication.adopt(state.membership()); // without the peers that the mesh has forgotten
+    replication.adopt(state.membership()); // unlike next, may omit peers declared lost
   }
 
   private Membership withIncarnations(Membership next) {
@@ -68,7 +68,7 @@ final class Reconfiguration {
    */
   private void demote(PeerId erased) {
     if (!state.isVoter()) {
-      return; // the next leader does it
+      return; // the next leader will demote the voter
     }
     Membership next = state.membership().without(erased).withLearner(erased);
     if (objectionTo(next).isEmpty()) {

@@ -7,8 +7,7 @@ import java.util.function.Consumer;
 
 /**
  * The rules for all servers (Figure 2; §5.1): which messages count, how a later term ends a role,
- * and what a timer means in each role. {@link #dispatch} passes each message to the class that has
- * its rule.
+ * and what a timer means in each role. {@link #dispatch} passes each message to the class that handles it.
  */
 final class ServerRules {
   private final RaftState state;
@@ -79,7 +78,7 @@ final class ServerRules {
    * Returns whether an answer counts. Only the replica that was asked may answer: a newer replica
    * of the same peer does not know what the old one has promised. Requests, in contrast, are
    * accepted from every peer, because a replica that lacks the latest change of membership must
-   * still be able to learn of it and to vote (thesis §4.1).
+   * still be able to learn of that change and to vote (thesis §4.1).
    */
   private boolean isHeard(PeerId from, long incarnation) {
     return leadership.isPresent()
@@ -144,7 +143,7 @@ final class ServerRules {
     }
   }
 
-  /** Applies a leader's rule to an answer, if this replica leads the answer's term. */
+  /** Handles an answer by running {@code rule}, if this replica is the leader of the answer's term. */
   private void ifAsked(PeerId from, Message answer, Consumer<LeaderState> rule) {
     if (answer.term() == state.term()) {
       leadership.filter(leader -> leader.isReplicatingTo(from)).ifPresent(rule);

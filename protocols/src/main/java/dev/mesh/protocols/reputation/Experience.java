@@ -6,14 +6,14 @@ import java.util.Map;
 
 /**
  * This peer's observations of one other peer: the weights of good and bad events (Jøsang and
- * Ismail, The Beta Reputation System, 2002, §3). Both fade with time, so a score returns to neutral
+ * Ismail, The Beta Reputation System, 2002, §3). Both weights decay over time, so a score returns to neutral
  * if nothing new happens. Times are milliseconds of a monotonic clock.
  */
 final class Experience {
-  /** The good and the bad weight before any event, which give a neutral score. */
+  /** The prior weight of both good and bad events. It makes the score neutral before any event. */
   static final double PRIOR = 1;
 
-  /** Experience with less total weight is forgotten. */
+  /** The experience of a peer is forgotten when its total weight falls below this value. */
   private static final double NEGLIGIBLE = 0.01;
 
   private static final class Counts {

@@ -16,15 +16,14 @@ import java.util.TreeMap;
  *
  * <ul>
  *   <li>A peer's opinion of itself never counts.
- *   <li>Of the opinions about a peer, the weighted median counts. The weight of an opinion is this
+ *   <li>The opinions about a peer are combined into their weighted median. The weight of an opinion is this
  *       peer's own score of the reporter (the peer that holds the opinion). So liars with less than
  *       half of the weight cannot move the result out of the range of the honest opinions.
  *   <li>The total weight of all opinions about a peer is limited to the weight of {@value
  *       #MAX_HEARSAY} events, so that this peer's own experience prevails in the end.
  * </ul>
  *
- * <p>Used by one thread at a time. Holds experience about {@value #MAX_SUBJECTS} peers at most, and
- * as many reporters with {@value #MAX_OPINIONS} opinions each. Times are milliseconds of a
+ * <p>Used by one thread at a time. Holds experience of at most {@value #MAX_SUBJECTS} peers. Also holds the opinions of at most {@value #MAX_SUBJECTS} reporters, up to {@value #MAX_OPINIONS} opinions each. Times are milliseconds of a
  * monotonic clock.
  */
 public final class Reputation {
@@ -33,7 +32,7 @@ public final class Reputation {
   /** The maximum number of opinions that are kept for a reporter. */
   public static final int MAX_OPINIONS = 64;
 
-  /** The largest weight of all opinions about a peer, in events. */
+  /** The maximum total weight of all opinions about a peer, as a number of first-hand events. */
   public static final int MAX_HEARSAY = 8;
 
   /** The score of a peer about which nothing is known. */
@@ -55,7 +54,7 @@ public final class Reputation {
 
   /**
    * Records events that this peer has observed about {@code subject}. Events about this peer itself
-   * are ignored. If too many peers are known, the one seen longest ago is forgotten.
+   * are ignored. If too many peers are known, the least recently seen peer is forgotten.
    */
   public void observe(long now, PeerId subject, ReputationEvent event, int times) {
     if (subject.equals(self) || times < 1) {

@@ -8,6 +8,6 @@ import dev.mesh.protocols.PeerId;
  */
 @FunctionalInterface
 public interface ReputationRecorder {
-  /** Records that {@code event} has happened {@code times} times at {@code subject}. */
+  /** Records an event observed about the peer {@code subject}; {@code times} is the number of occurrences. */
   void record(PeerId subject, ReputationEvent event, int times);
 }

@@ -16,15 +16,14 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * The measurements of a simulation of failure detectors: first an idle time for traffic and false
- * alarms, then crashes.
+ * The measurements of a simulation of failure detectors. The mesh first runs idle, to measure traffic and false alarms. Then some peers crash.
  *
  * @param crashes the number of peers that crashed
  * @param delays how soon the crashes were noticed
  * @param unnoticed the number of crashes that some peer had not learned of at the end
  * @param peerHours the simulated time in hours, multiplied by the number of peers
  * @param falseSuspicions suspicions of live peers by their observers, per peer and hour
- * @param falseFailures failures of live peers that a quorum confirmed, per peer and hour
+ * @param falseFailures how often a quorum declared a live peer failed, per peer and hour
  * @param traffic what peers sent in the idle time
  */
 public record DetectionFigures(
@@ -43,7 +42,7 @@ public record DetectionFigures(
    *
    * @param suspected the time to the first suspicion
    * @param confirmed the time to the confirmation by a quorum
-   * @param knownToAll the time until every live peer knows of it
+   * @param knownToAll the time until every live peer knows of the crash
    */
   public record Delays(
       Optional<Times> suspected, Optional<Times> confirmed, Optional<Times> knownToAll) {}
@@ -73,10 +72,10 @@ public record DetectionFigures(
   }
 
   /**
-   * Runs the scenario and measures.
+   * Runs the scenario and returns the measurements.
    *
    * @param quiet how long the mesh runs before the first crash
-   * @param crashes the number of peers that crash then, spread over an interval; fewer than half
+   * @param crashes the number of peers that crash, spread over one heartbeat interval; fewer than half of all peers
    * @param bytesOf the size of a message on the wire
    */
   public static DetectionFigures measure(

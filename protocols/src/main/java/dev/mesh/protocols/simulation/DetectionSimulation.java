@@ -48,7 +48,7 @@ public final class DetectionSimulation {
     }
   }
 
-  /** Receives what the detectors declare. */
+  /** Receives the findings of the detectors: all effects except messages to send. */
   @FunctionalInterface
   public interface Listener {
     void declared(long now, PeerId at, Effect effect);
@@ -144,7 +144,7 @@ public final class DetectionSimulation {
     byId.get(peer).freeze(now, now + time.toNanos());
   }
 
-  /** Cuts these links and mends all others. */
+  /** Cuts these links and restores all others. */
   public void cut(Cut now) {
     cut = now;
   }

@@ -121,8 +121,8 @@ public final class GossipSimulation {
   /**
    * How an update spread through the mesh.
    *
-   * @param holders the number of peers that had it after each round
-   * @param rounds the number of rounds until all peers had it; empty if the limit was reached first
+   * @param holders the number of peers that had the update after each round
+   * @param rounds the number of rounds until all peers had the update; empty if the round limit was reached first
    * @param traffic the traffic until then, including remaining rumours of earlier updates
    */
   public record Spread(List<Integer> holders, OptionalInt rounds, Traffic traffic) {
@@ -167,7 +167,7 @@ public final class GossipSimulation {
    * The errors of one epoch of aggregation.
    *
    * @param meanErrors the largest relative error of the mean at any peer, after each round
-   * @param countErrors the same for the count; infinite while a peer does not know it
+   * @param countErrors the same for the count; infinite while a peer does not know the count
    * @param extremesKnown the rounds until all peers knew minimum and maximum; empty if some did not
    * @param traffic the traffic of aggregation
    */

@@ -10,9 +10,7 @@ import java.util.function.ToIntFunction;
  * The measurements of a simulated overlay: while nothing happened, after a third of the peers
  * failed at once, and under churn.
  *
- * @param connectedUnderChurn the smallest share of peers, in [0, 1], that were connected to the
- *     largest part of the mesh while {@value #CHURN_PERCENT}% of the peers were replaced in each
- *     round; peers that had joined less than ten rounds before count as connected
+ * @param connectedUnderChurn the share of peers, in [0, 1], in the largest connected part of the mesh, in the worst round under churn. Churn replaces {@value #CHURN_PERCENT}% of the peers in each round. Peers in their first ten rounds count as connected
  */
 public record OverlayFigures(
     Setup setup, Idle idle, MassFailure massFailure, double connectedUnderChurn) {
@@ -30,14 +28,12 @@ public record OverlayFigures(
       double messages, double bytes, int cutPoints, int fewestNeighbours, int mostNeighbours) {}
 
   /**
-   * The overlay after a third of the peers have failed at once. A number of rounds is empty if the
-   * simulation ended before that state was reached.
+   * The overlay after a third of the peers have failed at once. Each {@code roundsUntil...} value is empty if the simulation ended before the condition was met.
    *
    * @param stillConnected the share of the survivors, in [0, 1], that were in the largest connected
    *     part right after the failure
    * @param roundsUntilConnected the number of rounds until all survivors were connected
-   * @param roundsUntilRepaired the number of rounds until the ring, the numbers of neighbours and
-   *     the zones were right
+   * @param roundsUntilRepaired the number of rounds until every peer had its successor on the ring, an allowed number of neighbours, and a neighbour in another zone
    */
   public record MassFailure(
       double stillConnected, OptionalInt roundsUntilConnected, OptionalInt roundsUntilRepaired) {}
@@ -56,7 +52,7 @@ public record OverlayFigures(
   public record Setup(int peers, int zones, int lossPercent, OverlaySettings settings) {}
 
   /**
-   * Runs the scenario and measures.
+   * Runs the scenario and returns the measurements.
    *
    * @param bytesOf the size of a message on the wire
    */

@@ -35,10 +35,10 @@ public final class OverlaySimulation {
    * The state of the overlay.
    *
    * @param largest the share of live peers in the largest component
-   * @param cutOff the number of peers outside the largest component that joined at least ten rounds
+   * @param cutOff the number of peers that are outside the largest component although they joined at least ten rounds
    *     ago
    * @param cutPoints the number of peers whose loss would split their component
-   * @param degrees the number of peers with no neighbour, one, two and so on
+   * @param degrees a histogram: element i is the number of peers with i neighbours
    */
   public record Measured(
       int peers,
@@ -112,7 +112,7 @@ public final class OverlaySimulation {
     lossPercent = percent;
   }
 
-  /** Cuts or mends all links between peers with even and odd numbers. */
+  /** Cuts or restores all links between the even-numbered and the odd-numbered peers. */
   public void cut(boolean now) {
     cut = now;
   }
@@ -136,7 +136,7 @@ public final class OverlaySimulation {
     carryOut(index, peers.get(index).handle(new Input.PeersKnown(seeds)));
   }
 
-  /** Crashes random live peers without notice. One seed always stays. */
+  /** Crashes random live peers without notice. One seed peer always stays alive. */
   public void kill(int count) {
     List<Integer> living = living();
     random
@@ -224,7 +224,7 @@ public final class OverlaySimulation {
     measuresTraffic = true;
   }
 
-  /** Returns a hash of the run, which is the same for all runs from one seed. */
+  /** Returns a hash of the run, which is the same for all runs with the same random seed. */
   public long trace() {
     return trace;
   }
@@ -240,7 +240,7 @@ public final class OverlaySimulation {
     return limit;
   }
 
-  /** Runs until all live peers are connected and returns the rounds, at most {@code limit}. */
+  /** Runs until all live peers are connected and returns the number of rounds, at most {@code limit}. */
   public int roundsUntilConnected(int limit) {
     for (int rounds = 0; rounds < limit; rounds++) {
       if (measure().isConnected()) {
@@ -251,7 +251,7 @@ public final class OverlaySimulation {
     return limit;
   }
 
-  /** Measures the overlay. A connection counts if both peers are alive and keep it. */
+  /** Measures the overlay. A connection counts if both peers are alive and list each other as neighbours. */
   public Measured measure() {
     List<Integer> living = living();
     Map<Integer, Integer> vertices = new HashMap<>();

@@ -8,7 +8,7 @@ import java.util.Set;
 
 /**
  * The messages for one agent, oldest first. Reading removes nothing: a message stays until the
- * agent acknowledges it, so a lost answer loses no message.
+ * agent acknowledges it, so no message is lost if the response to a read is lost.
  */
 public record Mailbox(List<Message> messages) {
   public static final Mailbox EMPTY = new Mailbox(List.of());

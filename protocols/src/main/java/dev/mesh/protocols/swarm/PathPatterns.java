@@ -18,7 +18,7 @@ final class PathPatterns {
 
   /**
    * Returns the canonical form of a pattern: without {@code ./} and doubled slashes. A final slash
-   * means all of the folder.
+   * stands for everything in the folder.
    */
   static String normalize(String pattern) {
     List<String> names =

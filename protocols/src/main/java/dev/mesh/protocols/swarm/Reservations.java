@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The paths that the agents of a swarm work on. Two reservations clash if they belong to different
  * agents, their {@link PathPatterns} overlap, and at least one is exclusive. Reservations are
- * advisory: they keep nobody from writing a file.
+ * advisory: they do not prevent anyone from writing a file.
  */
 public record Reservations(List<Reservation> all) {
   public static final Reservations NONE = new Reservations(List.of());
@@ -35,7 +35,7 @@ public record Reservations(List<Reservation> all) {
     return new Reservations(all.stream().filter(it -> it.untilMillis() > nowMillis).toList());
   }
 
-  /** Returns the reservations that stand in the way of the wanted ones. */
+  /** Returns the existing reservations that clash with any of the wanted reservations. */
   public List<Reservation> clashes(List<Reservation> wanted) {
     return all.stream().filter(held -> wanted.stream().anyMatch(held::clashesWith)).toList();
   }

@@ -48,7 +48,7 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
     return Optional.ofNullable(sessions.get(agent));
   }
 
-  /** Adds an agent. A member keeps the session that it has. */
+  /** Adds an agent. An agent that is already a member keeps its existing session. */
   public Roster admit(String agent, String session) {
     Map<String, String> more = new HashMap<>(sessions);
     more.putIfAbsent(agent, session);

@@ -24,9 +24,9 @@ public sealed interface Answer {
   record Found(long call, TaskView task, boolean existing) implements Answer {}
 
   /**
-   * The tasks of a list, in the order of their ids.
+   * The tasks that match a {@link Call.ListTasks}, in the order of their ids.
    *
-   * @param isCut whether there was no room for all of them; ask again for the tasks after the last
+   * @param isCut whether the list was truncated to fit into a message. To get the rest, ask for the tasks after the last listed id
    */
   record Listed(long call, List<TaskView> tasks, boolean isCut) implements Answer {
     /** The size after which a list is cut, so that it fits into a message. */
@@ -43,7 +43,7 @@ public sealed interface Answer {
     }
   }
 
-  /** The kinds that are paused now. */
+  /** The kinds of tasks that are paused now. */
   record Paused(long call, List<String> kinds) implements Answer {}
 
   /**
@@ -53,7 +53,7 @@ public sealed interface Answer {
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
 
   /**
-   * The tasks that can be claimed now, highest priority first, and those that the caller's session
+   * The tasks that can be claimed now, highest priority first, and the tasks that the caller's session
    * holds.
    */
   record Ready(long call, List<Preview> ready, List<Preview> held) implements Answer {}
@@ -102,7 +102,7 @@ public sealed interface Answer {
     }
 
     /**
-     * Returns the view without the payload, which callers know, and with only the beginning of each
+     * Returns the view without the payload, which the submitter already has, and with only the beginning of each
      * step's result.
      */
     public TaskView withoutPayload() {

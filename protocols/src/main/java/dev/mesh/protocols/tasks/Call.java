@@ -72,7 +72,7 @@ public sealed interface Call {
    * Asks for waiting tasks, for a program outside the mesh. The ledger answers when there is a
    * task, or after {@code waitMillis}. A claim for a specific task is answered at once.
    *
-   * @param worker the program's name, with the number of this call as the incarnation
+   * @param worker the program's worker id, which has the program's name and uses the number of this call as its incarnation
    * @param ownsSession whether the worker's session was opened for this claim alone
    * @param repeated whether an earlier answer may have been lost
    */
@@ -90,8 +90,8 @@ public sealed interface Call {
    *
    * @param kinds the kinds that the program can run
    * @param capabilities the capabilities that the program has
-   * @param task the only task that it wants; empty for any task of those kinds
-   * @param max the maximum number of tasks that it takes at once
+   * @param task the only task that the program wants; empty for any task of those kinds
+   * @param max the maximum number of tasks that the program takes at once
    */
   record Wanted(Set<String> kinds, Set<String> capabilities, Optional<String> task, int max) {
     public boolean accepts(Requirement requirement) {
@@ -101,18 +101,18 @@ public sealed interface Call {
   }
 
   /**
-   * Asks for the tasks that a claim could get now, and for those that a session holds.
+   * Asks for the tasks that a {@link Claim} could get now, and for the tasks that a session holds.
    *
-   * @param kinds empty for all kinds
+   * @param kinds the kinds of tasks to list; empty for all kinds
    * @param limit the maximum number of tasks in each of the two lists
    */
   record ListReady(long number, Set<String> kinds, Optional<String> session, int limit)
       implements Call {}
 
-  /** Awards a waiting task to a specific peer. */
+  /** Assigns a waiting task to a specific peer. */
   record Assign(long number, String id, PeerId peer) implements Call {}
 
-  /** Asks whether a program still holds a claimed task, and may report progress. */
+  /** Asks whether a program still holds a claimed task. The call can also carry a progress note. */
   record Progress(long number, String id, long token, Optional<String> progress) implements Call {}
 
   /** Reports the result of a claimed task. */

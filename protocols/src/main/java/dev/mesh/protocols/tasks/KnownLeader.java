@@ -56,8 +56,7 @@ public final class KnownLeader {
   }
 
   /**
-   * Tries another peer as the leader: the one that was named, or each member in turn. Returns
-   * whether there is one to try.
+   * Guesses the next leader: the peer that was named in {@link #deniedBy}, or else each member in turn. Returns whether there is a peer to try.
    */
   public boolean tryNext(List<PeerId> members) {
     Optional<PeerId> next = named;

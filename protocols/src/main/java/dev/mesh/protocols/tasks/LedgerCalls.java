@@ -12,9 +12,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The calls from this peer's applications to the ledger. A call is sent to the ledger's leader, and
- * repeated after a change of leader or {@value #REPEAT_AFTER_MILLIS} ms without an answer, until it
- * is answered or its caller gives up. A pure core, not thread-safe. Times are wall clock
+ * The calls from this peer's applications to the ledger. A call is sent to the ledger's leader. Until the call is answered or its caller gives up, it is repeated every {@value #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe. Times are wall clock
  * milliseconds.
  */
 public final class LedgerCalls {
@@ -29,10 +27,10 @@ public final class LedgerCalls {
 
   private static final long REPEAT_AFTER_MILLIS = 3_000;
 
-  /** The time after which a call that waits for an accepted task to end is repeated, in ms. */
+  /** The interval for repeating a call while it waits for an accepted task to end, in ms. */
   private static final long ASK_AGAIN_AFTER_MILLIS = 30_000;
 
-  /** The pause after the ledger had no room for a task, in ms. */
+  /** How long submissions are held back after the ledger has answered that it is full, in ms. */
   private static final long PAUSE_WHEN_FULL = 50;
 
   /** A call that has no final answer yet. */
@@ -49,7 +47,7 @@ public final class LedgerCalls {
     /** When the call was sent. */
     long at;
 
-    /** Whether the ledger has accepted the task, so that only its end is missing. */
+    /** Whether the ledger has accepted the task, so that the call now only waits for the task to end. */
     boolean taken;
 
     /** Whether the call counts as in flight. A call that waits for tasks does not count. */
@@ -65,7 +63,7 @@ public final class LedgerCalls {
 
   private final Map<Long, Open> sent = new LinkedHashMap<>();
 
-  /** Submissions that are not sent yet, by their numbers and so in the order of submission. */
+  /** Submissions that are not sent yet, sorted by call number, which is the order of submission. */
   private final NavigableMap<Long, Call> submissions = new TreeMap<>();
 
   /**
@@ -78,7 +76,7 @@ public final class LedgerCalls {
   private int underWay; // the number of calls in flight
   private long pausedUntil = Long.MIN_VALUE;
 
-  /** Adds a call. Returns false, and drops the call, if too many wait. */
+  /** Adds a call. Returns false, and drops the call, if too many calls are queued. */
   public boolean add(Call call) {
     if (submissions.size() + urgent.size() >= MAX_WAITING) {
       return false;
@@ -151,8 +149,7 @@ public final class LedgerCalls {
   }
 
   /**
-   * Returns whether a task has a predecessor that this peer submitted earlier and the ledger has
-   * not accepted yet.
+   * Returns whether the ledger has yet to accept a predecessor of the task. Only predecessors that this peer submitted earlier count.
    */
   private boolean isAfterOpenSubmission(Call call) {
     Set<String> ids = new HashSet<>(((Call.Submit) call).content().readSpec().after().tasks());

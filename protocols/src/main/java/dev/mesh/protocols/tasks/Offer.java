@@ -11,7 +11,7 @@ import java.util.function.LongFunction;
  * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader
  * has received that bid.
  *
- * <p>In addition to its slots, a peer offers a queue so that short tasks arrive in batches. The
+ * <p>A peer has one slot for each task that it can run at the same time. It also offers a queue, so that short tasks arrive in batches. The
  * queue holds as many tasks as the peer runs in {@value #QUEUE_MILLIS} ms. Long tasks are therefore
  * rarely queued at a busy peer.
  */
@@ -71,8 +71,7 @@ final class Offer {
   }
 
   /**
-   * Records that all slots have been busy with the same runs for this long. Long runs count before
-   * they end.
+   * Records that all slots have been busy with the same runs for this long. In this way, long runs shorten the offered queue even before they end.
    */
   void slotsBusyFor(long millis) {
     if (millis >= LONG_MILLIS) {

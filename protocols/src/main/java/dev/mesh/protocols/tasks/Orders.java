@@ -10,12 +10,12 @@ import java.util.List;
  * A message from the ledger's leader to a worker.
  *
  * @param incarnation the incarnation of the worker that the orders are for. The streams between
- *     peers may deliver them only after the worker has started again
+ *     peers may deliver orders late, when the worker has already restarted
  * @param awardsSent the number of awards (task assignments) that this leader has sent to the
  *     worker, including those in this message. The number shows the worker which awards are late or
- *     duplicates. The worker repeats it in its {@link WorkerReport}, so that the leader knows which
+ *     duplicates. The worker repeats the number in its {@link WorkerReport}, so that the leader knows which
  *     awards the report covers
- * @param bid the number of the latest standing bid that the leader has received; 0 for none
+ * @param bid the number of the latest {@link WorkerReport.StandingBid} that the leader has received; 0 for none
  * @param awards tasks to run; a repeated award has no effect
  * @param confirmed results that the worker can drop, because the ledger has committed or rejected
  *     them
@@ -40,8 +40,7 @@ public record Orders(
   }
 
   /**
-   * Returns one part of orders that are too large for one message. Only the first part has the
-   * lists other than {@code awards}.
+   * Returns one part of orders that are too large for one message. The awards are spread over the parts; all other lists go into the first part.
    *
    * @param later the number of awards in the parts that follow
    */
@@ -79,7 +78,7 @@ public record Orders(
     }
   }
 
-  /** The name of a step, and its run. */
+  /** Identifies a step by its name and the run that it belongs to. */
   public record StepId(AwardId run, String name) {}
 
   /** The id of a task and the fencing token of one of its awards. */

@@ -20,10 +20,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The tasks that the ledger has awarded to this peer. The host runs their handlers in order, as
+ * The tasks that the ledger has awarded (assigned) to this peer. The host runs their handlers in order, as
  * many at once as the peer has slots. Each award runs at most once. Its result, and the results of
- * its steps, are kept until the ledger confirms them, and sent again after a change of leader or
- * {@value #REPEAT_AFTER_MILLIS} ms without an answer. A pure core, not thread-safe. Times are wall
+ * its steps, are kept until the ledger confirms them. Unconfirmed results are sent again every {@value #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe. Times are wall
  * clock milliseconds.
  *
  * <p>{@link Offer} decides how many tasks the peer asks for.
@@ -54,7 +53,7 @@ public final class Worker {
     /** The finished steps that the ledger has not stored yet, by name. */
     final Map<String, Result> steps = new LinkedHashMap<>();
 
-    /** The time of the latest report of this task, or of its award. */
+    /** The time of the latest report of this task; before the first report, the time when the award arrived. */
     long reportedAt;
 
     /** Whether the present state of the task was reported. */
@@ -78,8 +77,7 @@ public final class Worker {
     }
 
     /**
-     * Returns the result if it can be reported now. A handler that has failed or waits may run
-     * again, so the ledger must store its steps first.
+     * Returns the result if it can be reported now. A failed or suspended handler may run again, so its result is held back until the ledger has stored its steps.
      */
     Optional<Result> resultToReport() {
       return result.filter(it -> it.outcome() == Outcome.SUCCESS || steps.isEmpty());
@@ -100,7 +98,7 @@ public final class Worker {
   private List<AwardedTask> arrived = new ArrayList<>();
 
   /**
-   * The number of awards that wait for a slot or run, including those that are no longer wanted.
+   * The number of awards that are running or waiting for a slot, including awards that are no longer wanted.
    */
   private int held;
 
@@ -136,7 +134,7 @@ public final class Worker {
   }
 
   /**
-   * Updates the standing bid.
+   * Updates the standing bid, which is this peer's offer to run tasks.
    *
    * @param open whether the peer accepts tasks
    * @param resources the free share of processor time or memory, whichever is smaller
@@ -150,7 +148,7 @@ public final class Worker {
   /**
    * Carries out the orders of the ledger's leader.
    *
-   * @param withdraw takes an award back from the handlers; returns false if its run has started
+   * @param withdraw a function that removes an award from the host's queue, or returns false if the run has already started
    * @return the runs to stop, because their results are no longer wanted
    */
   public List<AwardId> receive(Orders orders, Predicate<AwardId> withdraw, long now) {
@@ -259,7 +257,7 @@ public final class Worker {
 
   /**
    * Returns the awards that have arrived since the last call, for the host to run. Call {@link
-   * #ended} for each of them later, unless it is withdrawn.
+   * #ended} later for each award that is not withdrawn.
    */
   public List<AwardedTask> takeAwards() {
     List<AwardedTask> taken = arrived;
@@ -401,7 +399,7 @@ public final class Worker {
     return Optional.of(report);
   }
 
-  // ---- figures
+  // ---- statistics
 
   public int running() {
     return running.size();

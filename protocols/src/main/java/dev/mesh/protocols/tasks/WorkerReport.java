@@ -13,12 +13,12 @@ import java.util.Set;
  * A message from a worker to the ledger's leader. Reports may be lost: results are repeated until
  * the ledger has confirmed them, and the other parts are repeated when the leader asks again.
  *
- * @param bid empty if the ledger knows the latest one
+ * @param bid the worker's offer to run tasks; empty if the leader already has the latest bid
  * @param held the number of tasks that the worker holds
- * @param awardsSeen the latest {@link Orders#awardsSent} that {@code held} includes
+ * @param awardsSeen the latest {@link Orders#awardsSent} that the worker had received when it counted {@code held}
  * @param results the results of handlers and of their steps
  * @param running tasks that the worker has held for a while
- * @param returned tasks that the worker does not run
+ * @param returned tasks that the worker gives back to the ledger
  */
 public record WorkerReport(
     WorkerId worker,
@@ -42,7 +42,7 @@ public record WorkerReport(
   /**
    * The offer of a peer, valid until the peer replaces it.
    *
-   * @param number increases with every change
+   * @param number the version of the bid, which increases with every change
    * @param slots the number of tasks that the peer runs at once; 0 if it accepts none
    * @param queue the number of further tasks that may wait at the peer
    * @param resources the free share of processor time or memory, whichever is smaller
@@ -91,7 +91,7 @@ public record WorkerReport(
   /**
    * A task that the worker has held for a while.
    *
-   * @param startedAt 0 while the task waits for a slot
+   * @param startedAt the start time of the handler; 0 while the task waits for a slot
    */
   public record Running(String id, long token, long startedAt, Optional<String> progress) {}
 

@@ -28,7 +28,7 @@ import javax.net.ssl.TrustManagerFactory;
  * certificate, and the certificate of the mesh's certificate authority (CA). A client's file has
  * only the CA's certificate.
  *
- * @param chain the owner's certificate first, the CA's last
+ * @param chain the certificate chain, with the owner's certificate first and the CA's certificate last
  */
 public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
   private static final String KEY = "PRIVATE KEY";
@@ -91,7 +91,7 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
         .toList();
   }
 
-  /** Finds mistakes that would otherwise show only as failed handshakes. */
+  /** Checks the signatures, to find mistakes that would otherwise show up only as failed TLS handshakes. */
   private void checkSignatures() throws GeneralSecurityException {
     if (authority().getBasicConstraints() < 0) {
       throw new GeneralSecurityException("it does not end with the certificate of a CA");
@@ -121,7 +121,7 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
     return chain.get(chain.size() - 1);
   }
 
-  /** Returns the time at which the first of the certificates expires. */
+  /** Returns the earliest expiry time among the certificates. */
   public Instant expires() {
     return chain.stream()
         .map(it -> it.getNotAfter().toInstant())
@@ -130,8 +130,7 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
   }
 
   /**
-   * Creates a TLS context that trusts only the CA, and presents the certificate if the file has a
-   * key.
+   * Creates a TLS context that trusts only the CA. If the file has a private key, the context also presents the owner's certificate.
    */
   public SSLContext newContext() {
     try {

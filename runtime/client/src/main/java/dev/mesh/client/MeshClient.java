@@ -66,7 +66,7 @@ public final class MeshClient {
   private final HttpClient http;
 
   /**
-   * @param peers at least one
+   * @param peers the HTTP addresses of one or more peers
    * @param retryTimeout how long to retry while no peer can answer; applies only after some peer
    *     has answered this client
    */
@@ -135,7 +135,7 @@ public final class MeshClient {
     return json(send(new Call("DELETE", path, Duration.ZERO, JSON, BodyPublishers.noBody())));
   }
 
-  /** Posts one object on each line, and returns an answer for each, in the same order. */
+  /** Posts JSON objects, one per line, and returns one answer for each object, in the same order. */
   public List<JsonNode> postLines(String path, List<? extends JsonNode> lines) {
     StringBuilder body = new StringBuilder();
     lines.forEach(line -> body.append(line).append('\n'));
@@ -156,8 +156,7 @@ public final class MeshClient {
   }
 
   /**
-   * Sends a write that must not take effect twice. Does not repeat it if a peer may have executed
-   * it.
+   * Sends a write that must not take effect twice. The request is not repeated if a peer may already have executed it.
    *
    * @param headers additional headers
    */
@@ -174,7 +173,7 @@ public final class MeshClient {
   }
 
   /**
-   * Sends a message of the Model Context Protocol like {@link #write}, and returns the answer. The
+   * Sends a Model Context Protocol message, and returns the answer. As with {@link #write}, the request is not repeated if a peer may already have executed it. The
    * answer to a notification is an empty text.
    *
    * @param query the URL's query, without the question mark
@@ -191,13 +190,13 @@ public final class MeshClient {
             false));
   }
 
-  /** Gets the bytes and headers of an answer. */
+  /** Sends a GET request, and returns the answer with its headers and raw bytes. */
   public HttpResponse<byte[]> read(String path) {
     Call call = new Call("GET", path, Duration.ZERO, OCTETS, BodyPublishers.noBody());
     return send(call, BodyHandlers.ofByteArray(), bytes -> bytes);
   }
 
-  /** Gets an answer as a stream, which may be endless. The caller must close it. */
+  /** Sends a GET request, and returns the answer as a stream, which may be endless. The caller must close the stream. */
   InputStream stream(String path, Map<String, String> headers) {
     Call call = new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), headers, true);
     return send(call, BodyHandlers.ofInputStream(), MeshClient::readAll).body();
@@ -209,8 +208,7 @@ public final class MeshClient {
   }
 
   /**
-   * Returns the first successful answer. When the retry time-out expires, fails with the reason of
-   * each peer.
+   * Returns the first successful answer. When the retry time-out expires, throws an exception that says why each peer failed.
    *
    * @param content reads the bytes of a body
    */
@@ -262,7 +260,7 @@ public final class MeshClient {
     }
   }
 
-  /** Returns whether the body is an error of JSON-RPC, which the caller passes on. */
+  /** Returns whether the body is a JSON-RPC error. {@link #callMcp} returns such an error as a normal answer. */
   private static boolean isRpcError(Call call, HttpResponse<?> response) {
     return call.path().startsWith(MCP)
         && response.body() instanceof byte[] body

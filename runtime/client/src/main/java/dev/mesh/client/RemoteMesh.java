@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The tasks and the shared memory of a mesh. Calls block, and fail with {@link ClientException}.
+ * A client for the tasks and the shared memory of a mesh. Calls block, and fail with {@link ClientException}.
  * Thread-safe.
  */
 public record RemoteMesh(MeshClient client) {

@@ -43,7 +43,7 @@ final class BenchMesh implements AutoCloseable {
    */
   private static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
 
-  /** Each peer writes the port of its {@link BenchServer} to a file here. */
+  /** Each peer writes the port of its {@link BenchServer} to a file in this folder. */
   private final Path ports;
 
   private final LocalMesh mesh;

@@ -15,7 +15,7 @@ final class BenchOptions {
       names = "--outstanding",
       paramLabel = "C",
       defaultValue = "1",
-      description = "Number of concurrent operations, each by its own writer (1).")
+      description = "Number of concurrent operations, each from a separate writer (1).")
   int outstanding;
 
   @Option(

@@ -37,8 +37,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh bench pbft}: measures a counter with four replicas, each a whole peer in its own
- * process. This process is a client with its own key, which signs each request.
+ * {@code mesh bench pbft}: measures a counter with four replicas. Each replica runs on a full peer in a separate process. The benchmark process is the client, and signs each request with its own key.
  */
 @Command(
     name = "pbft",

@@ -16,8 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh bench raft}: measures a counter that three peers replicate through the interface for
- * applications. Each peer is a process of its own. This process is the client, in a closed loop.
+ * {@code mesh bench raft}: measures a counter that three peers replicate through the public API. Each peer is a process of its own. The benchmark process is a closed-loop client: each answer triggers the next command.
  */
 @Command(
     name = "raft",

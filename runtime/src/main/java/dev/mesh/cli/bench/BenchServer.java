@@ -19,8 +19,7 @@ import java.util.function.LongSupplier;
 /**
  * A thin TCP server through which the benchmark's client reaches a peer.
  *
- * <p>A request is a length (4 bytes), a request number (8 bytes) and a body of that length. The
- * answer is the request number and the service's answer (8 bytes each), or {@link #FAILED} instead.
+ * <p>A request is a length (4 bytes), a request number (8 bytes) and a body of that length. A response is the request number and the service's answer (8 bytes each). If the request fails, {@link #FAILED} replaces the service's answer.
  * A request without a body asks for the number of fsyncs that this peer has done.
  */
 public final class BenchServer {
@@ -64,7 +63,7 @@ public final class BenchServer {
     return ((InetSocketAddress) server.localAddress()).getPort();
   }
 
-  /** One connection. Sends all answers of one turn of the event loop together. */
+  /** One connection. Answers produced in the same iteration of the event loop are sent together. */
   private final class Client extends ByteToMessageDecoder {
     private boolean flushScheduled;
 

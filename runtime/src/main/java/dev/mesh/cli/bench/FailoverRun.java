@@ -26,11 +26,11 @@ import java.util.stream.StreamSupport;
  * elsewhere. Used by one thread.
  */
 final class FailoverRun {
-  /** The number of long tasks on all peers together. */
+  /** The total number of long-running tasks, across all peers. */
   static final int TASKS = 24;
 
   /**
-   * Longer than a failover takes, so that a frozen peer is still running its tasks when it resumes.
+   * The duration of each long-running task. It is longer than a failover, so that a frozen peer is still running its tasks when it resumes.
    */
   private static final String TASK_TIME = "PT12S";
 
@@ -120,7 +120,7 @@ final class FailoverRun {
         .put("payload", payload);
   }
 
-  /** Waits until all tasks run, and returns those on the peer that will fail. */
+  /** Waits until all tasks run, and returns the ids of the tasks on the peer that will fail. */
   private List<String> runningAtVictim(List<String> ids) {
     Map<String, String> peers = new HashMap<>();
     awaitEach(
@@ -132,7 +132,7 @@ final class FailoverRun {
     return ids.stream().filter(id -> peers.get(id).equals(victimId)).toList();
   }
 
-  /** Waits until these tasks run on other peers, and returns when the last of them started. */
+  /** Waits until these tasks run on other peers, and returns the time at which the last task started there. */
   private Instant awaitElsewhere(List<String> lost) {
     List<Instant> starts = new ArrayList<>();
     awaitEach(

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * of operation took.
  */
 final class RestartLoad implements AutoCloseable {
-  /** The operations use this many namespaces in turn, and so reach all groups. */
+  /** The operations use this many namespaces in turn, and so reach all replication groups. */
   private static final int NAMESPACES = 64;
 
   private static final int CLIENTS = 2;

@@ -7,14 +7,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.IntSupplier;
 
-/** Measures peers once they are warm: the JVM compiles for a while before it is fast. */
+/** Measures peers after a warm-up, because a JVM reaches full speed only after JIT compilation. */
 final class SteadyRun {
   private static final int STEP_SECONDS = 5;
   private static final int MAX_STEPS = 24;
 
   /**
    * The peers are warm after this many consecutive warm-up steps without an improvement. An
-   * improvement means that the rate or the 99th percentile got better by the factor {@link
+   * improvement means that the throughput or the 99th-percentile latency got better by the factor {@link
    * #BETTER}.
    */
   private static final int STEADY_STEPS = 3;
@@ -22,7 +22,7 @@ final class SteadyRun {
   private static final double BETTER = 1.05;
   private static final double TAIL = 0.99;
 
-  /** The counted commands, and their costs at the peers. */
+  /** The client's measurements, and the resources that the peers used during the run. */
   record Outcome(Counted counted, long counterBefore, Map<String, Double> costs) {
     BenchResult result(String bench, BenchOptions options, String durability) {
       return new BenchResult(
@@ -42,7 +42,7 @@ final class SteadyRun {
   private final int payloadBytes;
 
   /**
-   * @param port returns the port of the server to ask; called again after errors
+   * @param port the supplier of the {@link BenchServer}'s port; it is called again after errors
    */
   SteadyRun(BenchMesh mesh, IntSupplier port, int payloadBytes) {
     this.mesh = mesh;
@@ -74,7 +74,7 @@ final class SteadyRun {
     }
   }
 
-  /** A client of warm peers, and how many steps the warm-up took. */
+  /** The result of a warm-up: the connected client, and the number of steps taken. */
   private record Warm(BenchClient client, int steps) {}
 
   private Warm warm(int outstanding) {

@@ -1,6 +1,6 @@
 package dev.mesh.cli.client;
 
-/** Ends a command with a message for the user and an exit code of {@link ExitCode}. */
+/** Ends a command with a message for the user and an exit code from {@link ExitCode}. */
 public class CliException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options {@code --mesh}, {@code --keys} and {@code --json} of every command that asks a peer.
+ * The options {@code --mesh}, {@code --keys} and {@code --json} of every command that sends requests to a peer.
  * Gives the command its {@link MeshClient} and its {@link Console}.
  */
 public final class ClientOptions {
@@ -36,7 +36,7 @@ public final class ClientOptions {
       paramLabel = "FILE",
       defaultValue = "${env:MESH_KEYS}",
       description =
-          "For a secure mesh: its ca.pem, with a token in MESH_HTTP_TOKEN; or a peer's key file, which needs no token. Default: MESH_KEYS.")
+          "For a secure mesh: the mesh's ca.pem or a peer's key file. With ca.pem, you also need a token in MESH_HTTP_TOKEN. Default: MESH_KEYS.")
   private Path keys;
 
   @Option(names = "--json", description = "Print JSON: one object, or one object on each line.")
@@ -50,12 +50,12 @@ public final class ClientOptions {
     return Console.of(command);
   }
 
-  /** Prints an answer of the mesh: its field {@code message}, or all of it with {@code --json}. */
+  /** Prints the field {@code message} of a peer's answer, or the whole answer if {@code --json} is given. */
   public void printMessage(JsonNode answer) {
     print(answer, answer.path("message").asText());
   }
 
-  /** Prints {@code object} with {@code --json}, else {@code text}. */
+  /** Prints {@code object} if {@code --json} is given, and {@code text} otherwise. */
   public void print(JsonNode object, String text) {
     if (json) {
       console().print(object);
@@ -75,7 +75,7 @@ public final class ClientOptions {
   }
 
   /**
-   * Returns a client that asks the next peer if one does not answer within {@code answerTimeout}.
+   * Returns a client that asks the next peer if the current peer does not answer within {@code answerTimeout}.
    */
   public MeshClient client(Duration retryTimeout, Duration answerTimeout) {
     return new MeshClient(peers(), credentials(), retryTimeout, answerTimeout);

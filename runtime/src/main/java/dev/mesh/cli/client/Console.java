@@ -34,7 +34,7 @@ public final class Console {
     return new Console(command.getOut(), command.getErr(), isTerminal(2));
   }
 
-  /** Returns whether the launcher found a terminal at this file descriptor. */
+  /** Returns whether the launch script found a terminal at this file descriptor. */
   public static boolean isTerminal(int descriptor) {
     return TERMINALS.indexOf('0' + descriptor) >= 0;
   }
@@ -49,7 +49,7 @@ public final class Console {
     return live;
   }
 
-  /** Returns whether nobody reads the result any more, for example because a pipe has ended. */
+  /** Returns whether standard output is closed, for example because the reader of a pipe has exited. */
   public boolean isClosed() {
     return out.checkError();
   }

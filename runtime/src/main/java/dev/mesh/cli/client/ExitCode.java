@@ -18,7 +18,7 @@ public final class ExitCode {
 
   private ExitCode() {}
 
-  /** Returns the code with which a failure ends a command. */
+  /** Returns the exit code for a failure. */
   public static int of(Exception failure) {
     if (failure instanceof ClientException request) {
       return switch (request.reason()) {

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 /**
  * Submits many tasks and tracks them until they end.
  *
- * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open at once. The client
+ * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open (submitted but not ended) at once. The client
  * chooses their ids, so it can safely repeat a submission whose outcome is unknown. Tasks that the
  * mesh cannot accept at the moment are submitted again until the retry time-out expires.
  */
@@ -49,8 +49,8 @@ public final class Job {
   /**
    * The way in which a job submits and reports its tasks.
    *
-   * @param inOrder whether the ends of tasks are reported in the order of the tasks
-   * @param oneByOne whether each task is submitted before the next one is created; slower
+   * @param inOrder whether the outcomes are reported in the order of submission
+   * @param oneByOne whether each task is submitted before the next one is created, which is slower than submitting batches
    */
   public record Mode(boolean inOrder, boolean oneByOne) {}
 
@@ -64,7 +64,7 @@ public final class Job {
   /** The maximum number of tasks whose status is polled in one request. */
   private static final int POLLED_TASKS = 50;
 
-  /** The maximum length of all ids in one request, because they are part of its URL. */
+  /** The maximum total length of the task ids in one request. The limit is needed because the ids are part of the URL. */
   private static final int POLLED_CHARS = 1_500;
 
   private static final long PAUSE_MILLIS = 100;
@@ -91,7 +91,7 @@ public final class Job {
   private final AtomicReference<RuntimeException> failure = new AtomicReference<>();
 
   /**
-   * @param client must have the same {@code retryTimeout}
+   * @param client the client for all requests; it must have been created with the same {@code retryTimeout}
    */
   public Job(MeshClient client, Duration retryTimeout, Listener listener, Mode mode) {
     this.client = client;
@@ -101,7 +101,7 @@ public final class Job {
     this.order = mode.inOrder() ? Optional.of(new ReportOrder()) : Optional.empty();
   }
 
-  /** Creates a job that submits tasks in batches and reports their ends as they come. */
+  /** Creates a job that submits tasks in batches and reports each outcome as soon as it arrives. */
   public Job(MeshClient client, Duration retryTimeout, Listener listener) {
     this(client, retryTimeout, listener, new Mode(false, false));
   }
@@ -109,7 +109,7 @@ public final class Job {
   /**
    * Runs the tasks and returns when each has ended, was refused or is lost.
    *
-   * @param tasks each with an {@code id}
+   * @param tasks the tasks to run; each must have an {@code id}
    * @throws ClientException if no peer answers any more
    */
   public void run(Iterator<ObjectNode> tasks) {
@@ -149,7 +149,7 @@ public final class Job {
         followers.execute(this::follow);
       }
       submission.run();
-      takePlaces(MAX_OPEN); // all places are free once every task has ended
+      takePlaces(MAX_OPEN); // waits until every task has ended
     } finally {
       followers.shutdownNow();
     }
@@ -203,7 +203,7 @@ public final class Job {
   private List<ObjectNode> nextBatch(Iterator<ObjectNode> tasks) {
     List<ObjectNode> batch = new ArrayList<>();
     int chars = 0;
-    // Calls hasNext() last, because it may already create the next task.
+    // Check the limits first, because hasNext() creates the next task as a side effect.
     while (batch.size() < batchTasks && chars < BATCH_CHARS && tasks.hasNext()) {
       ObjectNode task = tasks.next();
       batch.add(task);
@@ -213,7 +213,7 @@ public final class Job {
     return batch;
   }
 
-  /** Waits until {@code count} more tasks may be open. Fails if a polling thread has failed. */
+  /** Waits until {@code count} more tasks fit within {@link #MAX_OPEN}. Fails if a polling thread has failed. */
   private void takePlaces(int count) {
     try {
       boolean taken;

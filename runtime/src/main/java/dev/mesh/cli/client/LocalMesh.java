@@ -52,7 +52,7 @@ public final class LocalMesh {
 
   /**
    * Prepares peers like the other constructor. If {@code command} starts secure peers, {@code
-   * credentials} must contain the keys to connect to them.
+   * credentials} must contain the keys to connect to those peers.
    */
   public LocalMesh(
       List<String> command,

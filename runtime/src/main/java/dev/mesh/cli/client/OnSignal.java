@@ -14,7 +14,7 @@ public final class OnSignal implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // The process is ending, and the action runs.
+      // The JVM is already shutting down, so the action runs anyway.
     }
   }
 }

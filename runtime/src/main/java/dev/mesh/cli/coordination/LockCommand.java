@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code mesh lock}: runs a command while it holds a lock. */
+/** {@code mesh lock}: runs a command while holding a lock. */
 @Command(
     name = "lock",
     mixinStandardHelpOptions = true,
@@ -41,18 +41,17 @@ public final class LockCommand implements Callable<Integer> {
   private static final long STOP_MILLIS = 5_000;
 
   /**
-   * A command that has lost its lock gets 1/20 of the session's time-out to end: half of the safety
-   * margin in {@code SessionLease}.
+   * After the lock is lost, the command must exit within 1/20 of the session's time-out, or it is killed. This time is half of the safety margin in {@code SessionLease}.
    */
   private static final int LOST_FRACTION = 20;
 
   /**
-   * The longest time between two checks of the lease. A check also detects that the machine was
+   * The longest time between two checks of the session's lease. A check also detects that the machine was
    * suspended.
    */
   private static final long CHECK_MILLIS = 100;
 
-  /** How long one request keeps the session's place in the lock's queue. */
+  /** The longest time that one request waits in the lock's queue. A longer wait takes several requests. */
   private static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
 
   /**
@@ -70,7 +69,7 @@ public final class LockCommand implements Callable<Integer> {
   @Parameters(index = "1..*", arity = "1..*", paramLabel = "CMD", description = "The command.")
   private List<String> command;
 
-  @Option(names = "--shared", description = "Share the lock with others that give this option.")
+  @Option(names = "--shared", description = "Share the lock with other commands that use this option.")
   private boolean shared;
 
   @Option(
@@ -151,7 +150,7 @@ public final class LockCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns how long the next request may wait; zero if {@code --wait} is over. */
+  /** Returns how long the next request may wait; zero if the time given by {@code --wait} has elapsed. */
   private Duration nextWait(long startNanos) {
     Duration rest =
         wait == null ? LONGEST_REQUEST : wait.minusNanos(System.nanoTime() - startNanos);

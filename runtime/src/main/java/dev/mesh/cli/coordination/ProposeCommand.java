@@ -32,14 +32,14 @@ public final class ProposeCommand implements Runnable {
 
   @Option(
       names = "--type",
-      description = "Selects the handler of the approved decision, such as task_assignment.")
+      description = "The type of the decision, such as task_assignment. It selects the handler that runs if the decision is approved.")
   private String type;
 
   @Option(
       names = "--voters",
       split = ",",
       paramLabel = "NAME",
-      description = "Names of agents or ids of peers. Default: all peers.")
+      description = "The voters: names of agents or ids of peers. Default: all peers.")
   private List<String> voters = new ArrayList<>();
 
   @Option(

@@ -23,13 +23,13 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description =
         "Start several peers on this machine, let them hash every file below a folder and count its"
-            + " words, compare their results with a plain count, and stop them.")
+            + " words, check the results against a local computation, and stop the peers.")
 public final class DemoCommand implements Callable<Integer> {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(90);
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_PEERS = 9;
 
-  /** The demo ends before the optimizing compiler would pay off. */
+  /** Turns off the JVM's optimizing compiler, because the demo is too short to benefit from it. */
   private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1";
 
   @Spec private CommandSpec spec;
@@ -45,10 +45,10 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Option(
       names = "--kill",
-      description = "Kill one peer half way (kill -9), and start it again at the end.")
+      description = "Kill one peer (kill -9) halfway through the job, and start it again at the end.")
   private boolean kill;
 
-  @Option(names = "--stay", description = "Keep the peers and their page running until Ctrl-C.")
+  @Option(names = "--stay", description = "Keep the peers and their web page running until Ctrl-C.")
   private boolean stay;
 
   @Option(names = "--json", description = "Print the summary as a JSON object on the last line.")

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 
 /**
  * The demo's job: two tasks for every readable file below a folder, one that hashes the file and
- * one that counts its words. Also checks their results. Immutable.
+ * one that counts its words. Also checks the results of the tasks. Immutable.
  */
 final class DemoJob {
   private static final Set<String> SKIPPED_FOLDERS = Set.of("target", ".git");
@@ -65,7 +65,7 @@ final class DemoJob {
     return 2 * files.size();
   }
 
-  /** Returns the tasks. Their ids contain the kind and the number of the file. */
+  /** Returns the tasks. Each id contains the task's kind and the file's index. */
   Iterator<ObjectNode> tasks() {
     return IntStream.range(0, files.size())
         .boxed()

@@ -25,7 +25,7 @@ record DemoSummary(
     List<String> notes) {
 
   /**
-   * Numbers of tasks.
+   * The task counts of the demo.
    *
    * @param lost tasks that the mesh accepted and that never ended
    * @param runTwice tasks whose handler was started more than once

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Counts how the demo's tasks have ended so far. Thread-safe. */
+/** Counts the outcomes of the demo's tasks. Thread-safe. */
 final class DemoTally implements Job.Listener {
   private static final int MAX_FAILURES = 5;
 
@@ -25,7 +25,7 @@ final class DemoTally implements Job.Listener {
 
   /**
    * @param tasks the number of tasks of the job
-   * @param atHalf runs once, when half of the tasks have ended
+   * @param atHalf the action to run once, when half of the tasks have ended
    */
   DemoTally(int tasks, Runnable atHalf) {
     this.half = Math.max(1, tasks / 2);
@@ -100,7 +100,7 @@ final class DemoTally implements Job.Listener {
     return new TreeMap<>(shares);
   }
 
-  /** Returns why the first {@value #MAX_FAILURES} tasks failed. */
+  /** Returns the reasons for the first {@value #MAX_FAILURES} task failures. */
   synchronized List<String> failures() {
     return List.copyOf(failures);
   }

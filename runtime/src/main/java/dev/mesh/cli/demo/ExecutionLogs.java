@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 final class ExecutionLogs {
   private ExecutionLogs() {}
 
-  /** Returns how many tasks were started more than once on all peers together. */
+  /** Returns how many tasks were started more than once, counting the starts on all peers. */
   static long runMoreThanOnce(List<Path> logs) {
     Map<String, Integer> starts = new HashMap<>();
     for (Path log : logs) {

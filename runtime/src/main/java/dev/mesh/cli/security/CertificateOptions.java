@@ -28,7 +28,7 @@ final class CertificateOptions {
   @Option(
       names = "--days",
       defaultValue = "365",
-      description = "How long the certificate is valid (${DEFAULT-VALUE}).")
+      description = "How many days the certificate is valid (${DEFAULT-VALUE}).")
   private int days;
 
   KeyFolder folder() {

@@ -20,14 +20,14 @@ import java.util.Optional;
 public record KeyFolder(Path path) {
   public static final String DEFAULT = "mesh-keys";
 
-  /** The name of the first certificate. */
+  /** The name of the first peer's certificate. */
   public static final String FIRST = "peer";
 
   private static final String CA = "ca";
   private static final String CA_KEY = "ca-key";
   private static final List<String> LOCAL_HOSTS = List.of("localhost", "127.0.0.1", "::1");
 
-  /** Returns the file with the CA's certificate, which clients trust. It is not secret. */
+  /** Returns the file with the CA's certificate, which clients trust. The file is not secret. */
   public Path authority() {
     return file(CA);
   }
@@ -72,8 +72,7 @@ public record KeyFolder(Path path) {
   }
 
   /**
-   * Replaces a peer's key and certificate. The new certificate has the old hosts, and {@code
-   * moreHosts}.
+   * Replaces a peer's key and certificate. The new certificate is valid for the hosts of the old certificate and for {@code moreHosts}.
    */
   public Path renew(String name, List<String> moreHosts, Duration lifetime)
       throws GeneralSecurityException, IOException {
@@ -111,8 +110,7 @@ public record KeyFolder(Path path) {
   }
 
   /**
-   * Writes a key file atomically. The file is created as a temporary file, so only its owner can
-   * read it.
+   * Writes a key file atomically. Only the file's owner can read it, because {@code Files.createTempFile} sets owner-only permissions.
    */
   private void writeSecret(Path file, KeyFile keys) throws GeneralSecurityException, IOException {
     Path draft = Files.writeString(Files.createTempFile(path, "new-", ".tmp"), keys.toPem());

@@ -89,7 +89,7 @@ public final class KeysCommand {
       @Parameters(
               index = "1",
               paramLabel = "HOST:PORT",
-              description = "A port used only for pBFT, or 'client' for a peer without replicas.")
+              description = "The peer's address, with a port used only for pBFT. For a peer without replicas, give 'client'.")
           String address,
       @Option(
               names = "--data",

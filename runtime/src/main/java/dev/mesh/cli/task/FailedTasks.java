@@ -16,7 +16,7 @@ final class FailedTasks {
   /**
    * Returns the ids of the failed tasks that match.
    *
-   * @param group only tasks of this group; null for all
+   * @param group the task group to search; null to search all tasks
    */
   static List<String> list(MeshClient client, String group, Predicate<JsonNode> matches) {
     String query =

@@ -30,8 +30,7 @@ final class FileSender {
   private static final long POLL_MILLIS = 100;
 
   /**
-   * The maximum number of chunks for tasks that have not ended. Up to the same number is kept for
-   * tasks that did not complete, so that {@code mesh run --failed} can run them again.
+   * The maximum total number of chunks stored for tasks that have not ended. The same limit applies separately to tasks that ended without success. Their chunks are kept so that {@code mesh run --failed} can run these tasks again.
    */
   private static final int MAX_CHUNKS = MAX_FILE_BYTES / CHUNK_BYTES + 1;
 
@@ -41,10 +40,10 @@ final class FileSender {
   private final MeshClient client;
   private final Semaphore room = new Semaphore(MAX_CHUNKS);
 
-  /** The number of chunks by task. */
+  /** The number of chunks sent for each task that has not ended, by task id. */
   private final Map<String, Integer> sent = new ConcurrentHashMap<>();
 
-  /** The tasks that did not complete and whose chunks are kept, oldest first. */
+  /** The tasks that ended without success and whose chunks are kept, oldest first. */
   private final Deque<FailedTask> failed = new ArrayDeque<>();
 
   private int failedChunks;
@@ -56,7 +55,7 @@ final class FileSender {
   }
 
   /**
-   * Sends the file of a task, and names it in the task's payload. Waits until the file fits within
+   * Sends the file of a task, and adds a reference to the file to the task's payload. Waits until the file fits within
    * {@link #MAX_CHUNKS}.
    *
    * @param whileWaiting called now and then during the wait; may throw to end the wait
@@ -98,8 +97,7 @@ final class FileSender {
   }
 
   /**
-   * Makes room for other files after a task has ended. Keeps the files of the last tasks that did
-   * not complete.
+   * Makes room for other files after a task has ended. If the task completed, deletes its file. Otherwise keeps the file for a retry, until later failures need the space.
    */
   void ended(String id, boolean completed) {
     Integer chunks = sent.remove(id);

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
     name = "schedule",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "(add | list | remove)",
-    description = "Run a command or another task at set times, once in the whole mesh.")
+    description = "Run a command or another task at set times. Each run happens once in the mesh, not once per peer.")
 public final class ScheduleCommand implements Runnable {
   private static final int NAME_LENGTH = 8;
 
@@ -51,8 +51,8 @@ public final class ScheduleCommand implements Runnable {
       @Option(
               names = "--missed",
               description =
-                  "After a pause of the mesh, run once for the latest missed time (latest, the"
-                      + " default), for all of them (all), or not at all (none).")
+                  "If the mesh has missed scheduled times, run once for the latest missed time (latest, the"
+                      + " default), once for each missed time (all), or not at all (none).")
           String missed,
       @Option(
               names = "--overlap",

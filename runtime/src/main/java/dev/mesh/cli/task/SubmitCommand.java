@@ -43,7 +43,7 @@ public final class SubmitCommand implements Callable<Integer> {
       names = "--kind",
       required = true,
       description =
-          "Kind of the task: echo, sleep, sha256, wordcount, exec, or one of your own application.")
+          "Kind of the task: echo, sleep, sha256, wordcount, exec, or a kind that your application defines.")
   private String kind;
 
   @Option(
@@ -55,7 +55,7 @@ public final class SubmitCommand implements Callable<Integer> {
   @Option(
       names = "--id",
       description =
-          "Id of the task. Submitting the same id again does not run it twice. Default: random.")
+          "Id of the task. Submitting the same id again does not run the task twice. Default: random.")
   private String id;
 
   @Option(
@@ -63,7 +63,7 @@ public final class SubmitCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "A,B",
       description =
-          "Capabilities that the task asks for, such as gpu:required, ssd:preferred, or arm:3 with a weight.")
+          "Capabilities that the task asks for, such as gpu:required, ssd:preferred, or arm:3 (3 is a weight).")
   private List<String> capabilities;
 
   @Option(

@@ -31,7 +31,7 @@ public final class TaskGroupCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "NAME",
-      description = "The name that the tasks were submitted with, see mesh submit --group.")
+      description = "The name of the group, as given to 'mesh submit --group'.")
   private String name;
 
   @Option(

@@ -12,13 +12,13 @@ import java.util.function.Predicate;
 
 /** Waits until tasks have ended. */
 final class WaitForEnd {
-  /** How long a peer may hold back one answer. Short, so that a dead peer is noticed soon. */
+  /** The longest wait of one long-polling request. The wait is short, so that a dead peer is noticed soon. */
   private static final Duration MAX_POLL = Duration.ofSeconds(20);
 
   private WaitForEnd() {}
 
   /**
-   * Waits until the task has ended or {@code wait} is over, prints it, and returns the exit code.
+   * Waits until the task has ended or {@code wait} has elapsed. Then prints the task and returns the exit code.
    */
   static int awaitAndPrint(ClientOptions mesh, String id, Duration wait) {
     JsonNode task = poll(mesh.client(), "/v1/tasks/" + Urls.encode(id), wait, TaskText::hasEnded);
@@ -30,7 +30,7 @@ final class WaitForEnd {
     return TaskText.isCompleted(task) ? ExitCode.DONE : ExitCode.FAILED;
   }
 
-  /** Asks for {@code path} until the answer is final or {@code wait} is over. */
+  /** Polls {@code path} until the answer satisfies {@code isFinal} or {@code wait} has elapsed. */
   static JsonNode poll(MeshClient client, String path, Duration wait, Predicate<JsonNode> isFinal) {
     long start = System.nanoTime();
     while (true) {

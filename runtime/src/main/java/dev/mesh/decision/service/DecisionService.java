@@ -43,7 +43,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Implements {@link Decisions}: checks each call, and passes it to the protocol of its decision.
+ * Implements {@link Decisions}: checks each call, and passes it to the {@link VotingProtocol} that the decision uses.
  */
 public final class DecisionService implements Decisions {
   public static final String GROUP = "mesh/decisions";
@@ -226,7 +226,7 @@ public final class DecisionService implements Decisions {
         gossip.localCopies().stream(), pbft.stream().flatMap(it -> it.localCopies().stream()));
   }
 
-  /** Makes a call. Its exceptions and refusals fail the stage. */
+  /** Makes a call. The returned stage fails if the call throws an exception or is refused. */
   private static CompletionStage<Decision> call(Supplier<CompletionStage<DecisionAnswer>> call) {
     return translated(CompletableFuture.completedStage(call).thenCompose(Supplier::get))
         .thenApply(

@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Carries approved decisions out. A decision becomes a task, so that it reaches one handler, and is
+ * Carries out approved decisions. A decision becomes a task, so that it reaches one handler, and is
  * tried again after a failure. Several peers may deliver the same decision: they all submit the
  * same task. Thread-safe.
  */
@@ -60,7 +60,7 @@ final class Delivery {
   }
 
   /**
-   * Makes one attempt to deliver a decision, unless one is under way.
+   * Makes one attempt to deliver a decision, unless an attempt is already under way.
    *
    * @param onDone receives a human-readable note on the outcome, unless the attempt has to be
    *     repeated

@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /** Hosts this peer's copy of the {@link ByzantineDecisionTable}. Thread-safe. */
 final class PbftDecisionMachine implements ClientTable.Machine {
-  /** No {@link DecisionCommand} begins with this byte. */
+  /** The first byte of a query for a decision. No {@link DecisionCommand} begins with this byte. */
   private static final int FIND = 0;
 
   private final ByzantineDecisionTable decisions;

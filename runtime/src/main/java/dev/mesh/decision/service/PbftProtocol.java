@@ -38,7 +38,7 @@ final class PbftProtocol implements VotingProtocol {
   private final Delivery delivery;
   private final OpenCalls calls;
 
-  /** The ids of the decisions about which this replica has a report under way. */
+  /** The ids of the decisions that this replica is currently looking up in the group, or reporting as overdue or delivered. */
   private final Set<String> reporting = ConcurrentHashMap.newKeySet();
 
   PbftProtocol(ActorSystem<?> system, PbftService service, PeerId self, Delivery delivery) {

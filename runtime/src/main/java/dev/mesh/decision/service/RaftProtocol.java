@@ -27,7 +27,7 @@ final class RaftProtocol implements VotingProtocol {
   private final ServiceGroup group;
   private final Delivery delivery;
 
-  /** The machine of this peer's replica; empty before the peer gets one. */
+  /** The machine of this peer's replica; empty until the peer has a replica. */
   private volatile Optional<DecisionMachine> replica = Optional.empty();
 
   RaftProtocol(ServiceGroup group, Delivery delivery) {

@@ -1,5 +1,5 @@
 /**
- * The decisions as one peer offers them. Begin with {@link
+ * The implementation of decisions at a peer. Begin with {@link
  * dev.mesh.decision.service.DecisionService}, which checks proposals and passes each call to a
  * {@code VotingProtocol}. {@code Delivery} turns approved decisions into tasks. Uses {@code
  * protocols.decision}, {@code statemachine}, {@code gossip} and {@code task}.

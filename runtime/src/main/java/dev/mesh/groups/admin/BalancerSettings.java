@@ -6,15 +6,14 @@ import java.time.Duration;
 /**
  * Settings of the {@link ReplicaBalancer}.
  *
- * @param interval how often it looks for something to do
+ * @param interval how often the balancer looks for something to do
  * @param replaceAfter when a peer has been unreachable for this long, its replicas are copied to
  *     other peers
- * @param maxMoves the maximum number of groups that get a new copy at the same time
+ * @param maxMoves the maximum number of groups that get a new replica at the same time
  * @param statusTimeout a group that has not sent its status within this time is skipped in this
  *     round. The time is long enough for a call to try a second replica, so that one silent replica
  *     does no harm
- * @param transferPause how long the balancer waits after a leadership transfer before it transfers
- *     the same group again; a leader that must leave the group does not wait
+ * @param transferPause how long the balancer waits after a leadership transfer before it transfers the leadership of the same group again; a leader that must leave the group does not wait
  */
 public record BalancerSettings(
     Duration interval,

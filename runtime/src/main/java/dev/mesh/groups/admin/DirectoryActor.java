@@ -31,8 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps this peer's copy of the {@link Directory} up to date. A peer that holds group 0 learns each
  * new version from its own replica. The leader of group 0 sends new versions to all other
- * registered peers. Peers that miss one, or are not registered yet, get it by anti-entropy: every
- * peer compares its version with that of a random peer, again and again.
+ * registered peers. Peers that miss a version, or are not registered yet, catch up by anti-entropy: every peer periodically compares its version with that of a random peer.
  */
 public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryActor.class);
@@ -44,21 +43,20 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   public static final Duration COMPARE_INTERVAL = Duration.ofSeconds(2);
 
   /**
-   * Multiplies the interval between comparisons once a peer is registered, because the leader then
-   * sends it updates.
+   * The factor by which the interval between comparisons grows once a peer is registered. A registered peer gets updates from the leader anyway.
    */
   private static final int REGISTERED_FACTOR = 6;
 
   public sealed interface Command {}
 
-  /** Brings the directory that this peer's replica of group 0 has applied. */
+  /** Carries the directory that this peer's replica of group 0 has applied. */
   public record Applied(Directory directory) implements Command {}
 
-  /** Brings another peer's copy, in its canonical form. */
+  /** Carries another peer's copy of the directory, in its canonical encoding. */
   record Update(Bytes directory) implements Command, WireMessage {}
 
   /**
-   * Brings another peer's version. A receiver with a newer version answers with an {@link Update}.
+   * Carries the version number of another peer's directory. A receiver with a newer version answers with an {@link Update}.
    * A receiver with an older version answers with its own version number, so that the other peer
    * sends the update.
    */
@@ -76,7 +74,7 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
    * @param isLeader whether this peer leads group 0
    * @param compareInterval the time between two version comparisons while this peer is not
    *     registered
-   * @param onChange called with each newer directory; it may wait for the disk
+   * @param onChange called with each newer directory; the callback may block on disk I/O
    */
   public record Environment(
       PeerId self,
@@ -101,7 +99,7 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   private Directory directory;
   private Duration compareInterval = Duration.ZERO;
 
-  /** Creates the actor. It waits for the disk: give it {@link ReplicaManager#dispatcher}. */
+  /** Creates the actor. The actor blocks on disk I/O, so run it on {@link ReplicaManager#dispatcher}. */
   public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(
         context ->

@@ -20,11 +20,11 @@ import java.util.TreeMap;
  * A group as operators see it, computed from the statuses that its replicas have sent at about the
  * same time. A value is absent if no replica has reported it. Indexes are those of the group's log.
  *
- * @param name empty for group 0 and for the groups that share the slices
+ * @param name empty for group 0 and for the groups that hold the slices (the partitions of the journal)
  * @param leader the leader in {@code term}
  * @param term the latest term that a replica has seen
  * @param commit the last entry that is known to be committed
- * @param applied the last entry in the leader's state machine
+ * @param applied the last entry that the leader's state machine has applied
  * @param lag the number of entries that the slowest member lacks
  */
 public record GroupOverview(
@@ -46,7 +46,7 @@ public record GroupOverview(
    * @param reachable whether its replica has answered
    * @param match the last entry of the leader's log that is on the member's disk, as far as the
    *     leader knows
-   * @param applied the last entry in its state machine
+   * @param applied the last entry that the member's state machine has applied
    * @param lag the number of the leader's entries that come after {@code match}
    */
   public record Member(
@@ -63,7 +63,7 @@ public record GroupOverview(
     LEADER,
     FOLLOWER,
     LEARNER,
-    /** The member takes no part, because its replica cannot be read. */
+    /** The member takes no part in Raft, because its replica cannot be read. */
     UNREADABLE
   }
 

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Asks the leaders of many groups for their status, a limited number at the same time. */
+/** Asks the leaders of many groups for their status. Limits the number of concurrent requests. */
 final class LeaderStatuses {
   private static final int MAX_PARALLEL = 64;
 

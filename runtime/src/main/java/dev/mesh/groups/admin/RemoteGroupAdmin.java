@@ -33,7 +33,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Sends each request about a group to the group's leader. It first asks the last known leader. A
  * replica that does not lead names the new leader. If the replica knows no leader or does not
- * answer, the next voter is asked. This ends when a leader has answered, or after {@code
+ * answer, the next voter is asked. The attempts end when a leader has answered, or after {@code
  * mesh.replication.call-timeout}.
  */
 public final class RemoteGroupAdmin implements GroupAdmin {
@@ -86,7 +86,7 @@ public final class RemoteGroupAdmin implements GroupAdmin {
   }
 
   /**
-   * @param isChange whether an attempt without an answer may have changed the group
+   * @param isChange whether the request changes the group; if so, an unanswered attempt may have taken effect
    */
   private CompletionStage<GroupCall.AdminReply> call(
       GroupId group,
@@ -171,7 +171,7 @@ public final class RemoteGroupAdmin implements GroupAdmin {
       } else if (refusal.leader().isPresent() && !asked.contains(refusal.leader().get())) {
         ask(refusal.leader().get());
       } else {
-        // Wait, because two replicas may name each other for a moment after an election.
+        // Wait, because two replicas may briefly name each other as leader after an election.
         askLater(refusal.leader().orElseGet(() -> successorOf(peer)));
       }
     }

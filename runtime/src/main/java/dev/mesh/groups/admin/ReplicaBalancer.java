@@ -51,10 +51,9 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #take}: take the next step of {@link ReplicaPlan} for each group.
  * </ol>
  *
- * <p>All state is in the directory and the groups. So a balancer may die after making a change and
+ * <p>All state is in the directory and the groups. So it is safe for a balancer to crash after making a change and
  * before recording it: the next balancer learns of the change from the group. For the same reason,
- * two balancers may act at the same time while one does not know yet that it has lost the
- * leadership.
+ * two balancers can safely act at the same time. That happens while an old leader does not know yet that it was replaced.
  */
 public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Command> {
   /** The actor's name below the guardian. */
@@ -98,7 +97,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
    * The dependencies of a balancer. Suppliers are called on the actor's thread and must not block.
    *
    * @param isLeader whether this peer leads group 0
-   * @param directory the latest that this peer knows; {@link InitialDirectory} in a new mesh
+   * @param directory the latest directory that this peer knows; {@link InitialDirectory} in a new mesh
    * @param members the cluster's members that are known peers of this mesh
    * @param held the members of each group that has a replica here
    * @param propose proposes a command to group 0; its stages end within a bounded time
@@ -246,7 +245,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     return steps.isEmpty() ? endRound() : this;
   }
 
-  /** Returns whether every group has answered, and none waits for a learner or for a pause. */
+  /** Returns whether every group has answered, and no group has an uncommitted membership change, a learner or a pause after a failed step. */
   private boolean isQuiet(Directory directory, Map<GroupId, GroupStatus> statuses) {
     return statuses.keySet().equals(directory.groups().keySet())
         && statuses.values().stream()
@@ -257,8 +256,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   }
 
   /**
-   * Returns whether a step must wait for the end of a pause. Only a transfer between peers that
-   * should both hold the group waits; a leader that must leave the group hands over at once.
+   * Returns whether a step must wait because the group's leadership was transferred recently. Only leadership transfers wait, and only if the current leader stays in the group. A leader that must leave the group hands over at once.
    */
   private boolean mustWait(ReplicaStep step, GroupStatus status, ReplicaPlan plan) {
     return step instanceof ReplicaStep.TransferLeadership
@@ -266,7 +264,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
         && !backoff.canTransfer(status.group(), nowMillis());
   }
 
-  /** Returns the changes of members that the groups have committed and the directory lacks. */
+  /** Returns the committed membership changes that are not yet in the directory. */
   private static List<DirectoryCommand> missingRecords(
       Directory directory, Map<GroupId, GroupStatus> statuses) {
     List<DirectoryCommand> records = new ArrayList<>();

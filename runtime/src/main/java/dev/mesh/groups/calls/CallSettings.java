@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param retryInterval how often waiting calls are checked
  * @param maxPending the maximum number of calls that wait for one group at this peer; more are
  *     refused
- * @param maxPendingBytes the maximum size of their commands and queries
+ * @param maxPendingBytes the maximum total size of the commands and queries in the waiting calls
  */
 public record CallSettings(
     Duration timeout,

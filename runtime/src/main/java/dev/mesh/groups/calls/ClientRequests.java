@@ -29,8 +29,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  *   <li>{@link #sendAnswers}: the answers leave, in one message to each router.
  * </ol>
  *
- * <p>The core bounds the uncommitted commands and the pending reads. The queries that wait for an
- * entry are bounded here.
+ * <p>The core bounds the uncommitted commands and the pending reads. This class bounds the queries that wait until an entry is applied.
  */
 public final class ClientRequests {
   private static final int MAX_WAITING_QUERIES = 4096;
@@ -41,7 +40,7 @@ public final class ClientRequests {
   /** A caller behind a router, which has given the command an id. */
   record Remote(ActorRef<GroupCall.Reply> replyTo, long id) implements Caller {}
 
-  /** The service that works beside this replica. */
+  /** The {@link LeaderService} of this replica, as a caller. */
   record Service(LeaderService.Proposal proposal) implements Caller {}
 
   /** The callers of an uncommitted entry, in the order of its commands. */
@@ -94,7 +93,7 @@ public final class ClientRequests {
     }
   }
 
-  /** Adds a command of this JVM, unless it has already failed for its caller. */
+  /** Adds a command from a caller in this JVM, unless the call has already failed. */
   public void gather(LocalCall command) {
     if (command.beginAttempt()) {
       gather(command.bytes, command);
@@ -218,7 +217,7 @@ public final class ClientRequests {
   /** Sends the answers that are known, and abandons all other calls, because the replica stops. */
   public void close() {
     endBatch();
-    proposing.values().forEach(this::reroute); // the core has none of them in its log
+    proposing.values().forEach(this::reroute); // the core has none of these commands in its log
     proposing.clear();
     onLeadershipLost(Optional.empty());
     sendAnswers();
@@ -233,7 +232,7 @@ public final class ClientRequests {
     replyToRemote(callers, GroupCall.Unknown::new).forEach(local::abandon);
   }
 
-  /** Sends each router one reply for all of its commands. Returns the calls of this JVM. */
+  /** Sends each router one reply for all of its commands. Returns the calls from this JVM, which are still unanswered. */
   private static List<LocalCall> replyToRemote(
       List<Caller> callers, Function<List<Long>, GroupCall.Reply> reply) {
     Map<ActorRef<GroupCall.Reply>, List<Long>> remote = new HashMap<>();

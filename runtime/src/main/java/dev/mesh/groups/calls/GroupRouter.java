@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Sends this peer's calls on one group to the group's leader. It gathers calls into one message,
+ * Sends this peer's calls for one group to the group's leader. It gathers calls into one message,
  * follows a replica's hint to another leader, and asks another replica if the leader is silent. A
  * query goes to this peer's own replica first, if that replica is a voter, and then to the leader.
  * Every call ends within the call time-out, which {@link RoutedLog} sets.
@@ -33,7 +33,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   /**
    * The peers that hold the group now.
    *
-   * @param voters one of them is the leader
+   * @param voters the voting members, which include the leader
    * @param here this peer, if it is a voter
    */
   public record Replicas(List<PeerId> voters, Optional<PeerId> here) implements Command {}
@@ -120,7 +120,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     return this;
   }
 
-  /** Sends the unanswered calls to the new leader, if they are safe to repeat. */
+  /** Sends the new leader all unanswered calls that are safe to repeat. */
   private Behavior<Command> onLeaderChanged(LeaderChanged changed) {
     if (replicas.voters().contains(changed.leader())) {
       target = changed.leader();
@@ -268,7 +268,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   }
 
   /**
-   * Repeats a call whose latest attempt has an unknown outcome; ends it if it must not be repeated.
+   * Repeats a call whose latest attempt has an unknown outcome; fails the call instead if repeating it is not allowed.
    */
   private void retry(long id) {
     pending

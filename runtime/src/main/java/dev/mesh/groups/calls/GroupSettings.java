@@ -68,7 +68,7 @@ public record GroupSettings(
    * Creates the settings of a Raft core.
    *
    * @param electionTimeoutMillis the minimum election time-out; each time-out is drawn at random
-   *     between this and twice as much
+   *     between this value and twice this value
    * @param maxLogBytes the size of the log above which commands are refused, because the state
    *     machine is too slow to store its state
    */

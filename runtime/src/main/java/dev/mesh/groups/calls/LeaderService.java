@@ -4,7 +4,7 @@ import dev.mesh.protocols.Bytes;
 
 /**
  * A service that runs beside the leading replica of a group, and proposes commands to the group's
- * log. All calls in both directions are on the event loop of the groups.
+ * log. All calls to and from the service run on the event loop of the groups.
  */
 public interface LeaderService {
 
@@ -18,7 +18,7 @@ public interface LeaderService {
     void propose(Bytes command, Proposal proposal);
   }
 
-  /** Receives the outcome of a command. There may be none if the replica loses its leadership. */
+  /** Receives the outcome of a command. The outcome may never arrive if the replica loses its leadership. */
   interface Proposal {
     /**
      * Called when the command is in this replica's log, after all commands that were accepted
@@ -37,7 +37,7 @@ public interface LeaderService {
    * Called when the replica has become the leader, and its state machine has applied all entries
    * that earlier leaders committed.
    *
-   * @param term the Raft term in which it leads
+   * @param term the Raft term in which the replica leads
    */
   void begin(Log log, long term);
 

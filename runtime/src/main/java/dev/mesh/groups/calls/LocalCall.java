@@ -17,7 +17,7 @@ public final class LocalCall extends OpenCalls.Call<Applied>
 
   public enum Kind {
     PROPOSE,
-    /** A command that is not proposed again once it may have taken effect. */
+    /** A command that is not retried if an earlier attempt may have taken effect. */
     PROPOSE_ONCE,
     READ,
     QUERY;

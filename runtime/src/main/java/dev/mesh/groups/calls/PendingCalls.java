@@ -50,7 +50,7 @@ final class PendingCalls {
       return peer.equals(asked);
     }
 
-    /** Returns whether an earlier attempt has failed. */
+    /** Returns whether an earlier attempt of this call has failed. */
     boolean isRepeated() {
       return isRepeated;
     }
@@ -117,7 +117,7 @@ final class PendingCalls {
         .ifPresent(done -> done.call.complete(new Applied(answer.index(), answer.bytes())));
   }
 
-  /** Fails a call that a replica has refused because it has too much to do. */
+  /** Fails a call that a replica has refused because the replica is overloaded. */
   void refuse(long id, String why) {
     remove(id)
         .ifPresent(

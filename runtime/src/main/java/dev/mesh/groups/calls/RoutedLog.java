@@ -27,8 +27,8 @@ public final class RoutedLog implements ReplicatedLog {
   private final Duration callTimeout;
 
   /**
-   * @param routers a live, concurrent map; likewise {@code replicas}
-   * @param replicas the replicas of this peer
+   * @param routers the router of each group, as a live, concurrent map
+   * @param replicas the replicas of this peer, also as a live, concurrent map
    * @param writeRefusal returns why this peer accepts no writes at the moment; empty if it accepts
    *     them
    * @param callTimeout the time within which every call ends

@@ -47,9 +47,9 @@ public final class EventLoop extends AbstractExecutorService {
   }
 
   /**
-   * Returns the loop that runs the caller.
+   * Returns the loop of the current thread.
    *
-   * @throws IllegalStateException on any other thread
+   * @throws IllegalStateException if the current thread is not an event loop
    */
   public static EventLoop current() {
     return Optional.ofNullable(CURRENT.get())

@@ -35,7 +35,7 @@ final class LinkFrames {
   private static final int HEADER_BYTES = Short.BYTES + Long.BYTES;
 
   /**
-   * The value that messages of services have in place of a group's number. No group has this
+   * Marks a message of a service; written in place of the group number. No group has this
    * number.
    */
   private static final int SERVICE = 0xFFFF;

@@ -6,6 +6,6 @@ import dev.mesh.protocols.raft.Message;
 /**
  * A message from one replica of a group to another.
  *
- * @param incarnation of the replica that sends it
+ * @param incarnation the incarnation of the sending replica
  */
 public record LinkMessage(GroupId group, long incarnation, Message message) {}

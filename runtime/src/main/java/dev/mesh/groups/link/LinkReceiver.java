@@ -12,8 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The receiving end of another peer's stream, which it splits into messages. It closes a stream
- * that belongs to another mesh, that it cannot read, or whose sender is not admitted. The sender
+ * The receiving end of another peer's stream. Splits the stream into messages. Closes the stream if it belongs to another mesh, is unreadable, or comes from a sender that is not admitted. The sender
  * then connects again.
  */
 final class LinkReceiver extends ByteToMessageDecoder {
@@ -65,7 +64,7 @@ final class LinkReceiver extends ByteToMessageDecoder {
     return host.isAdmitted(hello.from(), hello.folderStamp());
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the end of closing
+  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits until the channel is closed
   private void refuse(ChannelHandlerContext context) {
     refused = true;
     context.close();

@@ -23,7 +23,7 @@ final class LinkSender extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the end of closing
+  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits until the channel is closed
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     LOG.debug("The stream to {} is closed", context.channel().remoteAddress(), cause);
     context.close();

@@ -21,7 +21,7 @@ import scala.Option;
 
 /**
  * Secures the streams between replicas exactly as Pekko secures its remoting. With {@code
- * pekko.remote.artery.transport = tls-tcp}, the same provider makes the engines for both, so keys,
+ * pekko.remote.artery.transport = tls-tcp}, the same provider creates the TLS engines for both, so keys,
  * trusted certificates and their rotation are configured once. Thread-safe.
  */
 public interface LinkTls {
@@ -52,9 +52,9 @@ public interface LinkTls {
   void connect(SocketChannel channel, String host, int port);
 
   /**
-   * Returns the security that the actor system's remoting has.
+   * Returns an instance with the same TLS settings as the actor system's remoting.
    *
-   * @throws ConfigException if its provider of TLS engines cannot be created
+   * @throws ConfigException if the configured provider of TLS engines cannot be created
    */
   static LinkTls of(ActorSystem system) {
     Config artery = system.settings().config().getConfig("pekko.remote.artery");
@@ -113,7 +113,7 @@ public interface LinkTls {
   }
 
   /** Adds TLS to a channel. After the handshake the provider may still refuse the session. */
-  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the end of closing
+  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits until the channel is closed
   private static void secure(
       SocketChannel channel, SslHandler handler, Function<SSLSession, Option<Throwable>> verify) {
     handler

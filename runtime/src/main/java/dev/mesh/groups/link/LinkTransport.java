@@ -34,8 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams between this peer's replicas and those of other peers: one connection to each peer
- * that this one writes to, and the connections that other peers have opened. Messages may be lost,
+ * The streams between this peer's replicas and those of other peers: one outgoing connection for each destination peer, and the incoming connections from other peers. Messages may be lost,
  * as Raft allows: when a connection breaks, when too many messages wait for a connection, or when
  * the other peer reads too slowly.
  *
@@ -69,8 +68,7 @@ public final class LinkTransport implements AutoCloseable {
     private static final int MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 
     /**
-     * Returns the interface that the streams listen on: {@value #HOST}, else that of Pekko's
-     * remoting.
+     * Returns the interface that the streams listen on: the setting {@value #HOST} if it is set, otherwise the interface of Pekko's remoting.
      */
     public static String bindHost(Config config) {
       return Stream.of(HOST, "pekko.remote.artery.bind.hostname")
@@ -113,22 +111,22 @@ public final class LinkTransport implements AutoCloseable {
   public record LocalAddresses(String bindHost, int bindPort, Optional<String> sourceHost) {}
 
   /**
-   * Times of a connection.
+   * The time-outs and the heartbeat interval of a connection.
    *
-   * @param connectTimeout for one attempt to connect
+   * @param connectTimeout the time limit for one attempt to connect
    * @param heartbeatInterval how often the receiving end sends a heartbeat
    * @param idleTimeout the sending end replaces a connection that has had no heartbeat for about
    *     this long. After a long period of packet loss, the old connection would be slow to recover
    */
   public record Timing(Duration connectTimeout, Duration heartbeatInterval, Duration idleTimeout) {
     /**
-     * By default, these heartbeats leave together with every third Raft heartbeat of idle groups.
+     * The default timing. With default Raft settings, a connection's heartbeat is sent together with every third Raft heartbeat of idle groups.
      */
     static final Timing USUAL =
         new Timing(Duration.ofSeconds(2), Duration.ofMillis(900), Duration.ofSeconds(2));
   }
 
-  /** The receiver of messages, which also knows the other peers. */
+  /** The callbacks of the transport. They receive messages, look up addresses and admit peers. */
   public interface Host {
     void onMessage(PeerId from, LinkMessage message);
 

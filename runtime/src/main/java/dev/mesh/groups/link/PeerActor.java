@@ -2,7 +2,7 @@ package dev.mesh.groups.link;
 
 /**
  * The actors of a peer that other peers send messages to. Each of them, or its {@link ActorProxy},
- * starts before the peer's first hello; {@link PeerRefs} says why.
+ * starts before the peer's first hello (its discovery message); {@link PeerRefs} says why.
  */
 public enum PeerActor {
   DISCOVERY("discovery"),
@@ -14,7 +14,7 @@ public enum PeerActor {
   REPLICAS("replicas"),
   /** Collects the statuses of the peer's replicas. */
   STATUSES("statuses"),
-  /** Answers with the address of this peer's streams between replicas. */
+  /** Answers with the address where this peer accepts streams from other replicas. */
   LINKS("links"),
   /** Serves this peer's part of a backup. */
   CHECKPOINTS("checkpoints"),

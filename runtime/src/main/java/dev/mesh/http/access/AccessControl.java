@@ -39,7 +39,7 @@ public final class AccessControl extends AllDirectives {
 
   /**
    * @param ownHost the interface that the server listens on
-   * @param tokens empty if security is off
+   * @param tokens the mesh's bearer tokens; empty if security is off
    */
   public AccessControl(String ownHost, Optional<Tokens> tokens) {
     this.ownHost = ownHost;
@@ -152,7 +152,7 @@ public final class AccessControl extends AllDirectives {
   }
 
   /**
-   * Returns whether the client has presented a certificate, which the handshake has then verified.
+   * Returns whether the client has presented a certificate. The TLS handshake has already verified any such certificate.
    */
   private static boolean hasCertificate(SSLSession session) {
     try {

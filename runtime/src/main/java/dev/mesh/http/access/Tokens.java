@@ -38,9 +38,9 @@ import java.util.stream.Stream;
  * token's name. A token has 256 random bits, so its hash needs no salt.
  *
  * <p>Each peer checks requests against a cached copy of the hashes. The copy is refreshed after one
- * second, and expires after five seconds. A request with an unknown token waits for the next read,
- * because the token may be new. Wrong tokens cause at most ten reads a second, however many arrive.
- * Without a majority, the peer uses the latest tokens that it can find. Thread-safe.
+ * second, and expires after five seconds. A request with an unknown token waits for the next refresh,
+ * because the token may be new. Even a flood of wrong tokens causes at most ten refreshes a second.
+ * Without a majority, the peer reads from a replica that may be stale; if that read fails too, the peer keeps its cached copy. Thread-safe.
  */
 public final class Tokens {
   private static final String NAMESPACE = "mesh.tokens";
@@ -55,7 +55,7 @@ public final class Tokens {
   /** A token without its secret. */
   record Stored(String name, Role role, String hash, String created) {}
 
-  /** All tokens by their hashes, and the time at which they were read. */
+  /** The cached copy: the owner of each token by the token's hash, and the time of the read. */
   private record Copy(Map<String, Caller> callers, long readNanos) {
     boolean isOlderThan(long nanos) {
       return System.nanoTime() - readNanos > nanos;
@@ -69,7 +69,7 @@ public final class Tokens {
   private final MeshApi mesh;
   private volatile Optional<Copy> latest = Optional.empty();
 
-  /** The hashes of the latest revoked tokens. A replica that lags may still have them. */
+  /** The hashes of the most recently revoked tokens. These tokens are refused even if a lagging replica still lists them. */
   private final Set<String> revoked = new LinkedHashSet<>();
 
   /** The most recently scheduled read of the tokens. */

@@ -18,18 +18,17 @@ import java.util.concurrent.CompletionStage;
 public interface ConsensusApi {
 
   /**
-   * Returns all groups, ordered by their numbers. Completes within a few seconds with what is known
-   * by then.
+   * Returns all groups, ordered by their numbers. Completes within a few seconds, even if some replicas have not answered by then.
    */
   CompletionStage<List<Group>> groups();
 
   /** Returns the pBFT groups whose replicas run at this peer, by name. */
   SortedMap<String, PbftStatus> pbftGroups();
 
-  /** Returns the participants of pBFT that have lately been caught lying. */
+  /** Returns the participants of pBFT that have recently been caught lying. */
   Set<PeerId> knownFaulty();
 
-  /** Returns the known offences, newest first. */
+  /** Returns the known offences (violations of the pBFT protocol), newest first. */
   List<Offence.Sighting> evidence();
 
   /** Makes a peer a voter of a group. The peer is a learner until its log has caught up. */
@@ -42,8 +41,7 @@ public interface ConsensusApi {
   CompletionStage<Change> transfer(String group, String peer);
 
   /**
-   * Removes peers that will never return, when a majority of the peers is lost. Fails if one of
-   * them still answers.
+   * Removes peers that will never return, when a majority of the peers is lost. Fails if any of the named peers still answers.
    */
   CompletionStage<Forgotten> forget(Set<String> peers);
 
@@ -80,8 +78,7 @@ public interface ConsensusApi {
   /**
    * A member of a group.
    *
-   * @param role leader, follower, learner, or unreadable if the replica is damaged and takes no
-   *     part; absent if a voter has not answered and no leader is known
+   * @param role leader, follower, learner, or unreadable (the replica is damaged and does not participate). The role of a voter is absent if the voter has not answered and no leader is known
    * @param voter whether the member counts towards the majority
    * @param reachable whether the member's replica answered
    * @param match the index up to which the member has stored the leader's log
@@ -101,16 +98,16 @@ public interface ConsensusApi {
    * The result of a change.
    *
    * @param outcome voter, learner, removed, leader or unchanged
-   * @param message the outcome in words, and what follows from it
+   * @param message a human-readable description of the outcome and its consequences
    */
   record Change(String group, String peer, String outcome, String message) {}
 
   /**
-   * The groups that may have lost data with the forgotten peers.
+   * The groups that may have lost data because {@link #forget} removed peers.
    *
    * @param incomplete groups that may lack their last writes
    * @param empty groups that lost all replicas and start empty
-   * @param message the result in words
+   * @param message a human-readable description of the result
    */
   record Forgotten(List<String> incomplete, List<String> empty, String message) {
     public Forgotten {

@@ -29,7 +29,7 @@ public interface MeshApi {
   /** Returns all peers that this peer knows, including itself, ordered by id. */
   List<Peer> peers();
 
-  /** Returns the latest events that this peer has recorded, across all its actor systems. */
+  /** Returns the latest events that this peer has recorded. The events are kept when the peer replaces its actor system. */
   MeshEvents events();
 
   /** Returns the metrics that this peer has measured. Unknown values are absent. */
@@ -79,7 +79,7 @@ public interface MeshApi {
    *
    * @param peer the id of the peer that answers
    * @param leader the id of the peer that leads group 0, if known
-   * @param detail what the peer waits for, unless its mode is {@code NORMAL}
+   * @param detail what the peer is waiting for; empty if its mode is {@code NORMAL}
    */
   record Health(PeerMode mode, String peer, Optional<String> leader, Optional<String> detail) {}
 
@@ -111,7 +111,7 @@ public interface MeshApi {
    * A peer's status according to the failure detector.
    *
    * @param status up, suspect, failed, stopped or left
-   * @param why which peer reported a suspect or failed peer, and what it observed
+   * @param why if the status is suspect or failed: which peer reported this status, and what the reporter observed
    * @param latency the mean round-trip time of heartbeats, if the answering peer observes this peer
    */
   record Liveness(String status, Optional<String> why, Optional<Duration> latency) {}

@@ -7,7 +7,7 @@ import dev.mesh.task.RunningHandler;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Backups, and the state of running task handlers. Implementations are thread-safe and do not
+ * Gives access to backups, and to the state of running task handlers. Implementations are thread-safe and do not
  * block.
  */
 public interface OperationsApi {

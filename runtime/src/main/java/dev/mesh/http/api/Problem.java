@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * An error that a request is answered with. Clients see {@code {"error":"code","message":"what is
+ * An error that is sent to the client as the response to a request. Clients see {@code {"error":"code","message":"what is
  * wrong and what to do"}}.
  */
 public final class Problem extends RuntimeException {
@@ -36,7 +36,7 @@ public final class Problem extends RuntimeException {
     this.outcomeKnown = outcomeKnown;
   }
 
-  /** Returns the problem of a request that is invalid and will always fail. */
+  /** Returns the error for a request that is invalid and will always fail. */
   public static Problem invalid(String message) {
     return new Problem(400, "invalid", message);
   }
@@ -45,12 +45,12 @@ public final class Problem extends RuntimeException {
     return new Problem(403, "forbidden", message);
   }
 
-  /** Returns the problem of a JSON object that lacks a field. */
+  /** Returns the error for a JSON object that lacks a field. */
   public static Problem missing(String field, String example) {
     return invalid("'%s' is missing; add it, like \"%s\": %s".formatted(field, field, example));
   }
 
-  /** Returns the problem of a request that needs the mesh while the peer is still starting. */
+  /** Returns the error for a request that needs the mesh while the peer is still starting. */
   public static Problem starting(MeshApi.Health health) {
     return new Problem(
         UNAVAILABLE,
@@ -61,7 +61,7 @@ public final class Problem extends RuntimeException {
   }
 
   /**
-   * Returns the problem of a write that no majority confirmed in time; it may still take effect.
+   * Returns the error for a write that no majority confirmed in time. The write may still take effect.
    */
   public static Problem outcomeUnknown(String message) {
     return new Problem(UNAVAILABLE, "unavailable", message, false, null);
@@ -122,7 +122,7 @@ public final class Problem extends RuntimeException {
     return outcomeKnown;
   }
 
-  /** Returns after how many seconds to retry; empty if a retry would fail again. */
+  /** Returns how many seconds to wait before a retry; empty if a retry would fail again. */
   public Optional<Integer> retryAfterSeconds() {
     return status == UNAVAILABLE || status == TOO_MANY_REQUESTS
         ? Optional.of(RETRY_AFTER_SECONDS)

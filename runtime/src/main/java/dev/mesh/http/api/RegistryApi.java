@@ -27,7 +27,7 @@ public interface RegistryApi {
    *
    * @param peer the peer's id
    * @param state active, draining or leaving
-   * @param message the state in words, and what follows from it
+   * @param message a human-readable description of the state and its consequences
    */
   record Recorded(String peer, String state, String message) {}
 }

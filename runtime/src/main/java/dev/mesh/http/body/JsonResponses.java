@@ -25,7 +25,7 @@ public final class JsonResponses {
   private JsonResponses() {}
 
   /**
-   * Returns the response of {@code call}, or the problem that it failed with. The stage never
+   * Returns the response of {@code call}, or an error response if the call fails. The stage never
    * fails.
    */
   public static CompletionStage<HttpResponse> of(Supplier<CompletionStage<HttpResponse>> call) {

@@ -77,7 +77,7 @@ public final class LineSplitter {
    * A line of the stream.
    *
    * @param number the line's number, counted from 1 and including blank lines
-   * @param content empty if the line is too long
+   * @param content the line's bytes; empty if the line is too long
    */
   public record Line(long number, Optional<Bytes> content) {}
 }

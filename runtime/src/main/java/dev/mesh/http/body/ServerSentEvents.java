@@ -19,7 +19,7 @@ import org.apache.pekko.util.ByteString;
 public final class ServerSentEvents {
   private static final ContentType TYPE = ContentTypes.parse("text/event-stream");
 
-  /** Proxies close silent connections, typically after 30 to 60 seconds. */
+  /** The keep-alive interval. Proxies close idle connections, typically after 30 to 60 seconds. */
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(25);
 
   private static final ByteString EMPTY_COMMENT = ByteString.fromString(":\n\n");
@@ -42,7 +42,7 @@ public final class ServerSentEvents {
   /**
    * Returns one event.
    *
-   * @param id sent back by a client as {@code Last-Event-ID} when it connects again
+   * @param id the event's id, which a client sends back as {@code Last-Event-ID} when it reconnects
    */
   public static ByteString event(String name, Optional<String> id, JsonNode data) {
     return ByteString.fromString(

@@ -204,7 +204,7 @@ public final class TaskJson {
     return json;
   }
 
-  /** Writes a task's id and status, the answer to a submission. */
+  /** Writes a task's id and status, as the answer to a submission. */
   public static ObjectNode brief(TaskView view) {
     return JsonNodeFactory.instance
         .objectNode()

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The locks that one {@link KeptSession} holds or waits for. Re-entrant requests for the same lock
- * share one grant, which is released with its last lease. Thread-safe; callers' code never runs
+ * share one grant, which is released when its last lease is closed. Thread-safe; callers' code never runs
  * while this object is locked.
  */
 final class HeldLocks {

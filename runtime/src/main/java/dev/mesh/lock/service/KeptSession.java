@@ -17,7 +17,7 @@ import java.util.concurrent.Executors;
 
 /**
  * A session that this peer renews. It ends as soon as its {@link SessionLease} has run out, which
- * is before the mesh gives its locks to others. Thread-safe.
+ * is before the mesh gives the session's locks to others. Thread-safe.
  */
 public final class KeptSession implements Session {
   /**
@@ -57,7 +57,7 @@ public final class KeptSession implements Session {
     return session;
   }
 
-  /** Wakes up for the next renewal, or at the end of the lease if that comes first. */
+  /** Sets a timer for the next renewal, or for the end of the lease if that comes first. */
   private void scheduleRenewal() {
     long pauseMillis =
         Math.min(lease.renewalIntervalMillis(), lease.remainingMillis(SessionClock.now()));

@@ -33,7 +33,7 @@ sealed interface LockQuery {
   }
 
   /**
-   * Asks for a page of the locks in use whose names come after {@code name}. The answer is a list
+   * Asks for a page of the locks in use, starting after {@code name}. The answer is a list
    * of views.
    */
   record LocksAfter(String name) implements LockQuery {

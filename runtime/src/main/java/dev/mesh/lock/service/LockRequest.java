@@ -11,13 +11,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A request for a lock, until the lock is granted or the time is over. */
+/** A pending request for a lock. The request ends when the lock is granted or the wait times out. */
 final class LockRequest {
 
   /**
    * Names a request.
    *
-   * @param number a number that the session uses once
+   * @param number the request's number, unique within the session
    */
   record Id(String session, String lock, long number) {}
 

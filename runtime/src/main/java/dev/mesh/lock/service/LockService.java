@@ -41,8 +41,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The locks of the mesh, as this peer offers them. The first lock creates the group that keeps the
- * table of all locks. Commands are idempotent, and are retried until a majority answers or the
+ * Implements locks and sessions at this peer. One Raft group keeps the table of all locks, and is created on first use. Commands are idempotent, and are retried until a majority answers or the
  * caller's time-out expires.
  */
 public final class LockService implements Locks {
@@ -55,7 +54,7 @@ public final class LockService implements Locks {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
 
-  /** How long a program waits for the renewal of its session before it should ask another peer. */
+  /** How long this peer tries to renew the session of an external program. After that, the program should ask another peer. */
   private static final Duration RENEWAL_RETRY_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often a peer without a replica asks whether a waiting request was granted. */
@@ -77,7 +76,7 @@ public final class LockService implements Locks {
       new ConcurrentHashMap<>();
 
   /**
-   * The numbers of requests. They start at the current time, so that no number is reused after a
+   * Generates request numbers. The numbers start at the current time, so that no number is reused after a
    * restart.
    */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
@@ -86,7 +85,7 @@ public final class LockService implements Locks {
   private CompletableFuture<KeptSession> own;
 
   /**
-   * @param peer the id of this peer, which owns a session
+   * @param peer the id of this peer, used as the owner name of the peer's own session
    */
   public LockService(ActorSystem<?> system, ServiceGroup group, String peer) {
     this.system = system;
@@ -109,7 +108,7 @@ public final class LockService implements Locks {
   // ---- sessions that this peer keeps alive
 
   /**
-   * Returns the locks of this peer's own session. They are not re-entrant: each request competes
+   * Returns a factory for locks that are acquired under this peer's own session. These locks are not re-entrant: each request competes
    * with all other requests.
    */
   public LockFactory ownLocks() {
@@ -139,8 +138,7 @@ public final class LockService implements Locks {
   }
 
   /**
-   * Opens a session. The command is sent a second time if half of the lease has passed before the
-   * answer, as happens while the group elects a leader.
+   * Opens a session. If the answer takes more than half of the session's time-out, for example during a leader election, the command is sent a second time to get a fresh lease.
    */
   private CompletionStage<KeptSession> keep(LockCommand.Open open, boolean mayRepeat) {
     SessionLease lease = new SessionLease(open.timeoutMillis(), SessionClock.now());
@@ -181,7 +179,7 @@ public final class LockService implements Locks {
   /**
    * Sends a command, and repeats it until it is answered, the time is over, or it becomes obsolete.
    *
-   * @param isObsolete says whether nobody needs the command any more
+   * @param isObsolete returns true once the command is no longer needed
    */
   CompletionStage<LockAnswer> propose(
       LockCommand command, Duration retryTimeout, BooleanSupplier isObsolete) {

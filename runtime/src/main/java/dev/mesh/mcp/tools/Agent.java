@@ -13,7 +13,7 @@ import java.util.Set;
 /**
  * The sender of an MCP request, as identified by the request's token and URL query.
  *
- * @param swarm the swarm that the agent belongs to
+ * @param swarm the swarm (group of agents) that the agent belongs to
  * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
  */
 public record Agent(

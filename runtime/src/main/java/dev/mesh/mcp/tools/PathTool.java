@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** The tool {@code reserve_paths}. */
+/** The tool {@code reserve_paths}: reserves file paths for an agent, or releases them. */
 final class PathTool {
   private static final Duration DEFAULT_TTL = Duration.ofMinutes(30);
   private static final Duration MAX_TTL = Duration.ofDays(1);

@@ -46,8 +46,7 @@ final class SwarmTools {
   }
 
   /**
-   * Returns the agent limit for a call that gives none. An existing limit is kept. Otherwise the
-   * default applies, raised if more agents have already joined.
+   * Returns the maximum number of agents to use if the call specifies no limit. An existing limit is kept. Otherwise the limit is the default or the current number of agents, whichever is larger.
    */
   private static int defaultLimit(Roster roster) {
     return roster.maxAgents() < Roster.MAX_AGENTS

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 
 /** The tools with which agents submit, claim and finish tasks. */
 final class TaskTools {
-  /** The default kind. No peer has a handler for it, so such tasks wait for an agent. */
+  /** The default task kind. No peer has a handler for this kind, so such tasks wait for an agent. */
   private static final String AGENT_KIND = "agent";
 
   private TaskTools() {}

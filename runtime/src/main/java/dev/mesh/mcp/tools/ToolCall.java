@@ -27,7 +27,7 @@ final class ToolCall {
   static final String CURRENT = "current";
 
   /**
-   * MCP clients usually give up after 60 seconds. This limit leaves time to answer within 50
+   * The longest time that a tool may wait. MCP clients usually give up after 60 seconds. This limit leaves time to answer within 50
    * seconds.
    */
   private static final Duration MAX_WAIT = Duration.ofSeconds(45);
@@ -100,7 +100,7 @@ final class ToolCall {
   }
 
   /**
-   * Returns the swarm that the call is about. The agent's lease is always in the agent's own swarm.
+   * Returns the swarm that the call is about. The agent's lease stays in the swarm that the agent belongs to, even if the call names another swarm.
    */
   Swarm swarm() {
     return new Swarm(text("swarmId").filter(id -> !id.equals(CURRENT)).orElse(agent.swarm()), mesh);
@@ -151,7 +151,7 @@ final class ToolCall {
     return limited(duration("wait", TimeUnit.SECONDS).orElse(Duration.ZERO));
   }
 
-  /** Shortens a wait, so that the wait ends before the client's time-out and the agent's lease. */
+  /** Shortens a wait, so that the wait ends before the client times out and before the agent's lease expires. */
   Duration limited(Duration wait) {
     return Collections.min(List.of(wait, MAX_WAIT, agent.lease().dividedBy(2)));
   }

@@ -83,7 +83,7 @@ public final class Tools {
         : DEFAULT_TOOLS.stream();
   }
 
-  /** Returns the text that tells a model how the tools work together. */
+  /** Returns the text that tells a language model how the tools work together. */
   public String instructions() {
     return unfold(descriptions.getString("instructions"));
   }
@@ -108,8 +108,7 @@ public final class Tools {
 
   /**
    * Renews the agent's lease, and carries out a call whose arguments match the tool's schema.
-   * Returns the result of {@code tools/call} within 50 seconds. The stage does not fail: errors are
-   * results, so that the model sees them.
+   * Returns the result of {@code tools/call} within 50 seconds. The stage does not fail: errors are returned as tool results, so that the language model sees them.
    */
   public CompletionStage<ObjectNode> call(Agent agent, String name, ObjectNode arguments) {
     Tool tool = tools(true).filter(it -> it.name().equals(name)).findAny().orElseThrow();
@@ -145,7 +144,7 @@ public final class Tools {
     return content;
   }
 
-  /** Renews an agent's lease without a call of a tool. */
+  /** Renews an agent's lease without calling a tool. */
   public CompletionStage<?> renewLease(Agent agent) {
     return new ToolCall(mesh, agent, JsonResponses.object(), system).renewLease();
   }

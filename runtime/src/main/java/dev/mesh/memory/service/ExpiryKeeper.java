@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * Starts a {@link Sweep} at every tick in each group that this peer leads, unless the group's
  * previous sweep is still under way.
  *
- * <p>A group is left alone for a minute if no entry in it can expire or lose its session in that
+ * <p>A group is not swept for a minute if no entry in it can expire or lose its session in that
  * time. The next command that the group applies ends this pause.
  */
 public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
@@ -32,10 +32,10 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
     TICK
   }
 
-  /** A sweep has ended; {@code pause} is empty if an entry may end soon or the sweep has failed. */
+  /** A sweep has ended; {@code pause} is empty if the sweep has failed, or if an entry may soon expire or lose its session. */
   private record Swept(GroupId group, Optional<Pause> pause) implements Command {}
 
-  /** No entry ends before {@code untilMillis}, unless the group applies another command. */
+  /** A pause between sweeps: no entry needs to be removed before {@code untilMillis}, unless the group applies another command. */
   private record Pause(long appliedIndex, long untilMillis) {}
 
   private static final long LOOK_AHEAD_MILLIS = 60_000;

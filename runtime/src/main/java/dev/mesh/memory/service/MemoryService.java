@@ -39,7 +39,7 @@ import org.apache.pekko.stream.javadsl.Source;
 public final class MemoryService {
   private static final long USAGE_TIMEOUT_MILLIS = 2000;
 
-  /** The pause of a watch after a read that no replica has answered. */
+  /** How long a watch waits before it retries a read that no replica has answered. */
   static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
   private final OpenCalls calls;
@@ -54,7 +54,7 @@ public final class MemoryService {
   /**
    * Creates the service.
    *
-   * @param log applies each command once, as a repeated write could overwrite a later one
+   * @param log the replicated log. It must apply each command at most once, because a repeated write could overwrite a later one
    */
   public MemoryService(
       ActorSystem<?> system,
@@ -81,7 +81,7 @@ public final class MemoryService {
   }
 
   /**
-   * Returns how full each group is, as its nearest replica knows it. Leaves out groups that do not
+   * Returns how full each group is, according to its nearest replica. Leaves out groups that do not
    * answer within 2 seconds; the stage does not fail.
    */
   public CompletionStage<List<MemoryUsage>> usage() {
@@ -115,7 +115,7 @@ public final class MemoryService {
         options.session());
   }
 
-  /** Returns a stage that fails if a session of these writes has ended. */
+  /** Returns a stage that fails if any of these writes is bound to a session that has ended. */
   CompletionStage<Void> checkSessions(List<WriteOptions> writes) {
     List<String> ids = writes.stream().flatMap(it -> it.session().stream()).distinct().toList();
     ids.forEach(id -> checkName("session", id));

@@ -43,8 +43,7 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
   }
 
   /**
-   * Removes the entries of ended sessions, checking the session ids greater than {@code after}.
-   * Returns whether the group had any such ids.
+   * Removes the entries of ended sessions. Checks only sessions whose ids are greater than {@code after}, and returns whether there were any sessions to check.
    */
   private CompletionStage<Boolean> dropOrphans(String after) {
     return log.query(

@@ -83,7 +83,7 @@ final class Watch {
     return step.exceptionallyCompose(failure -> waitForReplica(position, failure));
   }
 
-  /** Stays at the position while no replica answers. */
+  /** Keeps the watch at its current position while no replica answers. */
   private CompletionStage<Step> waitForReplica(Position position, Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
     return cause instanceof ReplicatedLogException
@@ -99,7 +99,7 @@ final class Watch {
         .thenCompose(answer -> listed(listing, MemoryQuery.Page.decode(answer)));
   }
 
-  /** Accepts a page, unless its replica lags behind the revision of the first page. */
+  /** Accepts a page, unless it comes from a replica that lags behind the revision of the first page. */
   private CompletionStage<Step> listed(Listing listing, MemoryQuery.Page page) {
     return page.revision() < listing.from().orElse(0L)
         ? stay(listing)

@@ -1,5 +1,5 @@
 /**
- * The shared memory as one peer reaches it. Begin with {@link
+ * The implementation of the shared memory at a peer. Begin with {@link
  * dev.mesh.memory.service.MemoryService}. {@link dev.mesh.memory.service.ReplicatedMemory} turns
  * calls into commands and queries for the group of a namespace, {@link
  * dev.mesh.memory.service.Watch} follows changes, and {@link dev.mesh.memory.service.ExpiryKeeper}

@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Signs and checks with Conscrypt (BoringSSL), which is more than ten times as fast as the JDK.
+ * Creates and verifies signatures with Conscrypt (BoringSSL), which is more than ten times as fast as the JDK.
  * Uses the JDK's provider on platforms without Conscrypt's native library. Thread-safe.
  */
 public final class Ed25519 implements Signatures {
@@ -28,7 +28,7 @@ public final class Ed25519 implements Signatures {
   private static final int SIGNATURE_BYTES = 64;
 
   /**
-   * The number of genuine signatures that are remembered. Retransmissions and view changes repeat
+   * The number of verified signatures that are cached. Retransmissions and view changes repeat
    * many signatures.
    */
   private static final int REMEMBERED = 8192;

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * each client. Messages are lost while there is no connection, or while the other side reads too
  * slowly. Thread-safe.
  *
- * <p>The threads that read also check the signatures. So no replica's actor waits for that work,
+ * <p>Signatures are checked on the threads that read from the sockets. So no replica's actor waits for that work,
  * and no queue of unchecked messages can grow.
  */
 @SuppressWarnings(
@@ -70,7 +70,7 @@ public final class PbftTransport implements AutoCloseable {
      */
     PbftMessage verify(PeerId from, Bytes message);
 
-    /** Takes checked messages. The connection is read again only if {@code onDone} runs. */
+    /** Takes checked messages. The receiver must run {@code onDone} after processing them; otherwise the transport eventually stops reading from the connection. */
     void receive(PeerId from, List<PbftMessage> messages, Runnable onDone);
   }
 
@@ -94,9 +94,9 @@ public final class PbftTransport implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("mesh-pbft-dial", true));
 
   /**
-   * Opens the participant's port if it is a replica, and begins to connect.
+   * Begins to connect to the replicas. If this participant is a replica, also opens its port.
    *
-   * @param localHost the interface to listen on and connect from; empty for the host in the list
+   * @param localHost the interface to listen on and connect from; if empty, this participant's host in the trust list is used
    * @throws IllegalArgumentException if the port cannot be opened
    */
   public PbftTransport(
@@ -162,8 +162,8 @@ public final class PbftTransport implements AutoCloseable {
       @Override
       protected void initChannel(SocketChannel channel) {
         all.add(channel);
-        // One read for each connection in turn, so that one participant's signatures cannot occupy
-        // the thread.
+        // Read once from each connection in turn, so that checking one participant's signatures
+        // cannot monopolize the thread.
         AdaptiveRecvByteBufAllocator reads = channel.config().getRecvByteBufAllocator();
         reads.maxMessagesPerRead(1);
         channel
@@ -216,7 +216,7 @@ public final class PbftTransport implements AutoCloseable {
   public void send(Bytes groupId, List<PbftEffect.Send> sends) {
     Map<Channel, ByteBuf> buffers = new HashMap<>();
     for (PbftEffect.Send send : sends) {
-      byte[] frame = null; // encoded only if somebody can take it
+      byte[] frame = null; // encoded only if a destination is writable
       for (PeerId to : send.to()) {
         Channel channel = channels.get(to);
         if (channel != null && channel.isWritable()) {

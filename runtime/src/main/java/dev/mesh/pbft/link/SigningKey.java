@@ -22,9 +22,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. The
- * store records which key was created together with it. Any other key was used with a different
- * store, so this participant may have cast votes that the present store does not contain.
+ * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. When a key is created, the store records its public key. If the file holds a key that the store has not recorded, that key was used with a different store. This participant may then have cast votes that the current store does not contain.
  *
  * @param privateKey in the form of PKCS#8
  * @param publicKey 32 bytes
@@ -36,7 +34,7 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
   private static final String PRIVATE = "PRIVATE KEY";
   private static final String PUBLIC = "PUBLIC KEY";
 
-  /** The X.509 form of a public key is this prefix and the key (RFC 8410). */
+  /** The X.509 form of a public key is this prefix followed by the key (RFC 8410). */
   private static final Bytes X509_PREFIX =
       Bytes.wrap(HexFormat.of().parseHex("302a300506032b6570032100"));
 
@@ -51,8 +49,7 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
   }
 
   /**
-   * Returns the key in a data folder, and makes one if there is none. Works while a peer uses the
-   * key.
+   * Returns the key in a data folder, and makes one if there is none. An existing key can be read even while a peer is running on the folder.
    */
   public static SigningKey in(Path dataFolder) {
     if (Files.exists(dataFolder.resolve(FILE))) {
@@ -64,7 +61,7 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
   }
 
   /**
-   * Returns the key beside a store, and makes one if there is none.
+   * Returns the key in a store's data folder, and makes one if there is none.
    *
    * @throws StoreException if the file cannot be used
    */

@@ -105,7 +105,7 @@ public record TrustList(SortedMap<PeerId, Participant> participants) {
   }
 
   /**
-   * Returns a group. Its id is a digest of the mesh's name, the group's name, and the replicas with
+   * Returns the replica set of a group. The group's id is a digest of the mesh's name, the group's name, and the replicas with
    * their keys.
    */
   public ReplicaSet group(String meshName, String groupName) {

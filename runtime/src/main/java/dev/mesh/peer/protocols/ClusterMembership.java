@@ -23,7 +23,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 
 /**
  * Translates the members of Pekko's cluster into peers. The address of a member says which peer it
- * is. A member at an address where no peer is known is a stranger, for example the old actor system
+ * is. If no peer is known at that address, the member is called a stranger. An example is the old actor system
  * of a peer that has started again elsewhere. Thread-safe.
  */
 public final class ClusterMembership {
@@ -52,7 +52,7 @@ public final class ClusterMembership {
     this.reachable = reachable;
   }
 
-  /** Returns an address in the form that peers use. */
+  /** Returns an address as {@code host:port}, the form that peers use. */
   public static String hostPort(Address address) {
     return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
   }

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * Hosts {@link Bootstrap} and {@link Discovery}: greets contacts, founds or joins the mesh, and
  * enters Pekko's cluster if the mesh manages the cluster.
  *
- * <p>This peer's promise to join a set of founders is on disk before another peer hears of it. This
+ * <p>This peer's promise to join a set of founders is written to disk before it is sent to another peer. This
  * actor waits for the disk, so it needs a dispatcher that may block.
  */
 public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Command> {
@@ -75,7 +75,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     /** This peer belongs to a mesh. */
     record Founded(FoundedMesh mesh) implements Report {}
 
-    /** Discovery now waits for something else. */
+    /** The status text has changed. The text says what discovery is waiting for. */
     record Waiting(String status) implements Report {}
 
     /** This actor system can never be a member of the mesh again; a new one can. */
@@ -226,7 +226,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
 
   /**
    * Returns whether the cluster has removed this peer. A peer also leaves the cluster when the
-   * application ends the actor system; that does not count.
+   * application ends the actor system; that case does not count as a removal.
    */
   private boolean wasRemoved(ClusterView view) {
     return view.standing() == ClusterView.Standing.REMOVED

@@ -70,7 +70,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
   /**
    * Creates the actor.
    *
-   * @param ownFacts returns this peer's present facts; called in each round
+   * @param ownFacts returns this peer's current facts; called in each round
    */
   public static Behavior<Command> create(
       PeerContext peer, GossipHub hub, Supplier<PeerFacts> ownFacts, ReputationRecorder recorder) {
@@ -109,7 +109,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
         .subscribe(
             context.messageAdapter(PeerUpdate.class, Updated::new),
             Set.of(DirectoryChanged.class, HealthChanged.class, ReputationsChanged.class));
-    context.getSelf().tell(Round.INSTANCE); // after the latest updates
+    context.getSelf().tell(Round.INSTANCE); // queued behind the updates from subscribe()
     timers.startTimerWithFixedDelay(Round.INSTANCE, peer.settings().gossipInterval());
   }
 
@@ -183,7 +183,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
     return this;
   }
 
-  /** Returns the reason if the core refuses the input. */
+  /** Passes an input to the gossip core. Returns the reason if the core refuses the input. */
   private Optional<String> handle(Input input) {
     Optional<String> refusal = Optional.empty();
     List<Effect> effects = gossip.handle(input);

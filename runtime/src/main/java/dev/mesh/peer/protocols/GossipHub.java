@@ -180,12 +180,12 @@ public final class GossipHub implements MeshGossip {
     entries = latest;
   }
 
-  /** Tells the subscribers about an entry that {@link #updateEntries} has brought. */
+  /** Tells the subscribers about a changed entry, after {@link #updateEntries} has stored the entry. */
   synchronized void onChanged(AppEntry entry) {
     attached.ifPresent(there -> subscriptions.forEach(it -> it.offer(entry, executor(there))));
   }
 
-  /** Returns a dispatcher for listeners, which may block. */
+  /** Returns a dispatcher on which listeners may block. */
   private static Executor executor(Attached there) {
     return there.system().dispatchers().lookup(DispatcherSelector.blocking());
   }

@@ -66,7 +66,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
    * The dependencies of this actor.
    *
    * @param contacts returns every known peer, each with its latest incarnation
-   * @param detectors returns the heartbeat actor of another peer; empty while it is unknown
+   * @param detectors returns the heartbeat actor of another peer; empty while that peer is unknown
    */
   record Environment(
       PeerContext peer,
@@ -159,7 +159,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
     updateWatched();
     handle(new Input.Tick(System.nanoTime()));
     if (System.nanoTime() - publishedNanos >= settings.interval().toNanos()) {
-      publish(report()); // the observations' durations have grown
+      publish(report()); // refreshes the durations in the published report
     }
     return this;
   }

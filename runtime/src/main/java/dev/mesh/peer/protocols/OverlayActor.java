@@ -38,13 +38,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts {@link Overlay}: gives it the registered peers as candidates, takes out those that have
+ * Hosts {@link Overlay}: gives it the registered peers as candidates, removes the peers that have
  * failed or left, and publishes the neighbours.
  */
 public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(OverlayActor.class);
 
-  /** The time between two rounds, equal at all peers. */
+  /** The time between two rounds, which is the same at all peers. */
   public static final Duration ROUND = Duration.ofSeconds(9);
 
   /** The messages of this actor. */
@@ -121,7 +121,7 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
         .getSystem()
         .eventStream()
         .tell(new EventStream.Subscribe<>(Search.class, context.getSelf().narrow()));
-    context.getSelf().tell(Round.INSTANCE); // after the latest updates
+    context.getSelf().tell(Round.INSTANCE); // queued behind the updates from subscribe()
     timers.startTimerWithFixedDelay(Round.INSTANCE, round);
   }
 
@@ -152,7 +152,7 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
     handle(new Input.Distrusted(distrusted));
     failedIncarnations.forEach((id, number) -> handle(new Input.PeerGone(id, number)));
     for (PeerId neighbour : overlay.neighbours()) {
-      if (!directory.peers().containsKey(neighbour)) { // it has left the mesh
+      if (!directory.peers().containsKey(neighbour)) { // the neighbour has left the mesh
         peer.refs()
             .incarnation(neighbour)
             .ifPresent(number -> handle(new Input.PeerGone(neighbour, number)));

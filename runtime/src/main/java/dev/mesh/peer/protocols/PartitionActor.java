@@ -39,12 +39,12 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
   public static final String NAME = "partition";
 
   /**
-   * How often to judge while a time-out may change the verdict. Much shorter than the judge's
+   * How often the judge runs while a pending time-out may change the verdict. Much shorter than the judge's
    * time-outs.
    */
   private static final Duration JUDGE_EVERY = Duration.ofMillis(PartitionJudge.INTERVAL_MILLIS);
 
-  /** How often to judge otherwise. An update triggers a judgement at once. */
+  /** How often the judge runs while no time-out is pending. An update triggers a judgement at once. */
   private static final Duration JUDGE_SETTLED_EVERY = Duration.ofSeconds(3);
 
   /** The messages of this actor. */
@@ -102,7 +102,7 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
     this.members = new ClusterMembership(context.getSystem(), peer, judge::reachable);
     ActorRef<ClusterEvent.ClusterDomainEvent> changes =
         context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, event -> Judge.INSTANCE);
-    // The registry must be known before the first judgement, also after a restart.
+    // Subscribe first, so that the registry arrives before the first judgement, even on restart.
     peer.updates()
         .subscribe(
             context.messageAdapter(PeerUpdate.class, Updated::new),

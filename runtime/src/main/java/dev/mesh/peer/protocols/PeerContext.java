@@ -27,7 +27,7 @@ public record PeerContext(
     return state().incarnation();
   }
 
-  /** Returns the view for callbacks on other threads; actors subscribe to {@link #updates}. */
+  /** Returns the read-only view of this peer, for callbacks on other threads; actors subscribe to {@link #updates}. */
   public PeerState state() {
     return updates.state();
   }
@@ -37,7 +37,7 @@ public record PeerContext(
     events.record(id(), what);
   }
 
-  /** Returns whether a peer has announced that it stops, and has not started again since. */
+  /** Returns whether a peer has announced that it is stopping, and has not started again since. */
   public boolean isStopping(PeerId peer) {
     return state().hasStopped(peer, refs.incarnation(peer).orElse(Long.MAX_VALUE));
   }

@@ -5,12 +5,11 @@ import dev.mesh.protocols.heartbeat.HeartbeatSettings;
 import java.time.Duration;
 
 /**
- * The settings of the protocols' actors. {@code reference.conf} explains each value. Values that
- * must be equal at all peers, or that nobody needs to change, are constants of the actors.
+ * The settings of the protocols' actors. {@code reference.conf} explains each value. A value is a constant in its actor, and not a setting, if it must be the same at all peers or if nobody needs to change it.
  *
  * @param manageCluster whether the mesh, and not the application, joins and leaves Pekko's cluster
  * @param readOnlyAfter how long a peer without a majority waits before it turns read-only
- * @param distrustBelow the reputation, 0 to 1, below which neighbours and gossip avoid a peer
+ * @param distrustBelow the reputation, 0 to 1, below which a peer is avoided as a neighbour and as a gossip partner
  */
 public record ProtocolSettings(
     Discovery discovery,
@@ -26,7 +25,7 @@ public record ProtocolSettings(
    *
    * @param meshName the name that all peers of the mesh are started with
    * @param expect how many peers create the mesh together; 0: this peer joins an existing mesh
-   * @param contactTimeout silence after which a contact counts as unreachable
+   * @param contactTimeout how long a contact may be silent before it counts as unreachable
    */
   public record Discovery(String meshName, int expect, Duration contactTimeout) {}
 

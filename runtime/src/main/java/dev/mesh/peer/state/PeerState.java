@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * A read-only view of one peer, for code that has no mailbox: HTTP, the command line, applications,
- * and callbacks that run on other threads. The actors of the protocols get the same news as
+ * and callbacks that run on other threads. The actors of the protocols get the same information as
  * messages from {@link PeerUpdates}. Thread-safe.
  */
 public final class PeerState {
@@ -33,7 +33,7 @@ public final class PeerState {
    */
   public record Condition(PeerMode mode, String detail) {}
 
-  /** Facts in the order of ids, and the tree that they were sorted from. */
+  /** A tree of facts, and the same facts as a list sorted by peer id. */
   private record SortedFacts(HashTree<PeerFacts> tree, List<PeerFacts> list) {}
 
   private final PeerId self;
@@ -92,7 +92,7 @@ public final class PeerState {
     return incarnation;
   }
 
-  /** Returns what the peer can do. A peer whose disk is full is read-only. */
+  /** Returns the peer's mode and the reason for it. A peer whose disk is full is read-only. */
   public Condition condition() {
     Condition now = condition;
     return now.mode() == PeerMode.NORMAL
@@ -108,7 +108,7 @@ public final class PeerState {
         : Optional.empty();
   }
 
-  /** Returns the latest directory that this peer knows; version 0 until the mesh has one. */
+  /** Returns the latest directory that this peer knows; version 0 until the mesh has created its directory. */
   public Directory directory() {
     return directory;
   }
@@ -179,7 +179,7 @@ public final class PeerState {
     return sorted.list();
   }
 
-  /** Returns the same facts as {@link #facts}, as gossip keeps them. */
+  /** Returns the same facts as {@link #facts}, in the hash tree that gossip uses. */
   public HashTree<PeerFacts> factsTree() {
     return facts;
   }
@@ -189,7 +189,7 @@ public final class PeerState {
     return neighbours;
   }
 
-  /** Returns the reputation of each peer, 0 to 1, this one included; unknown ones are absent. */
+  /** Returns the reputation (0 to 1) of each peer, including this peer. Unknown peers are absent. */
   public Map<PeerId, Double> reputations() {
     return reputations.scores();
   }

@@ -15,7 +15,7 @@ import java.util.Set;
 
 /**
  * Something that changed at this peer. Each update carries the whole new value, so only the latest
- * of its kind counts (for replicas: the latest of each group). {@link PeerUpdates} delivers it.
+ * of its kind counts (for replicas: the latest of each group). {@link PeerUpdates} delivers the updates.
  */
 public sealed interface PeerUpdate {
 
@@ -26,9 +26,9 @@ public sealed interface PeerUpdate {
   record HealthChanged(HealthReport report) implements PeerUpdate {}
 
   /**
-   * Peers have announced that they stop.
+   * Peers have announced that they are stopping.
    *
-   * @param incarnations the incarnation that ends, for each of them
+   * @param incarnations for each stopping peer, the incarnation that ends
    */
   record PeersStopping(Map<PeerId, Long> incarnations) implements PeerUpdate {
     public PeersStopping {
@@ -70,7 +70,7 @@ public sealed interface PeerUpdate {
    *
    * @param scores the reputation of every peer, this one included
    * @param opinions this peer's own observations, which gossip passes on
-   * @param distrusted the peers that neighbours and gossip should avoid
+   * @param distrusted the peers to avoid as neighbours and as gossip partners
    */
   record ReputationsChanged(
       Map<PeerId, Double> scores, Map<PeerId, Double> opinions, Set<PeerId> distrusted)

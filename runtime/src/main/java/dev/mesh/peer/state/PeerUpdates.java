@@ -35,7 +35,7 @@ public final class PeerUpdates {
     return state;
   }
 
-  /** Changes the view, then tells the subscribers. */
+  /** Applies the update to the {@link PeerState}, then tells the subscribers. */
   public synchronized void publish(PeerUpdate update) {
     state.apply(update);
     latest.put(update.getClass(), update);
@@ -47,7 +47,7 @@ public final class PeerUpdates {
   }
 
   /**
-   * Sends an actor the latest update of each of these kinds, then all that follow. An actor that
+   * Sends an actor the latest update of each of these kinds, and then all later updates of these kinds. An actor that
    * was restarted subscribes again, which replaces its first subscription.
    */
   public synchronized void subscribe(

@@ -18,9 +18,8 @@ import java.util.concurrent.Executor;
 
 /**
  * Keeps a group's state in memory, in an application's {@link ReplicatedMachine}. Applying a
- * command writes nothing. Instead, the whole state is stored when the log has become long. After a
- * restart, the machine loads the stored state and replays the later entries. Other replicas get the
- * stored state and the same entries: the log is never compacted beyond the stored state.
+ * command writes nothing to disk. Instead, the whole state is stored when the log has become long. After a
+ * restart, the machine loads the stored state and replays the later entries. A replica that must catch up also gets the stored state and the later entries. So the log is never compacted beyond the stored state.
  */
 public final class InMemoryMachine implements StateMachine {
   /** The state is stored in parts of this size. */
@@ -60,7 +59,7 @@ public final class InMemoryMachine implements StateMachine {
    * Opens the group and loads the stored state into {@code machine}, which must be new. Reads the
    * disk.
    *
-   * @param loader loads another replica's state
+   * @param loader the executor on which a snapshot from another replica is loaded
    * @throws UncheckedIOException if the machine cannot read the stored state
    */
   public static InMemoryMachine open(

@@ -49,7 +49,7 @@ public final class MachineRegistry implements Extension {
     return machines.containsKey(name);
   }
 
-  /** Creates a new machine of a registered name. */
+  /** Creates a new instance of the machine that is registered under {@code name}. */
   public ReplicatedMachine create(String name) {
     return machines.get(name).get();
   }

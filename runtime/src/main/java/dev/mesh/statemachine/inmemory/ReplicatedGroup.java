@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The {@link Replicated} of one group, based on the replicated log.
+ * Implements {@link Replicated} for one Raft group, on top of the replicated log.
  *
  * @param log returns the current replicated log
  * @param status returns the status of this peer's replica of a group, if it has one

@@ -21,8 +21,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The group of a state machine that belongs to the mesh itself, such as the table of locks. The
- * first command in the mesh creates the group, so an unused service costs nothing. All commands
+ * The group of a state machine that belongs to the mesh itself, such as the table of locks. The group is created when any peer first sends it a command or a query, so an unused service costs nothing. All commands
  * must be safe to apply twice. Stages fail with {@link ReplicatedLogException}. Thread-safe.
  */
 public final class ServiceGroup {
@@ -97,7 +96,7 @@ public final class ServiceGroup {
         .thenApply(ReplicatedLog.Applied::answer);
   }
 
-  /** Asks the machine, linearizably. */
+  /** Runs a linearizable query on the machine. */
   public CompletionStage<Bytes> read(Bytes query) {
     return open()
         .thenCompose(

@@ -4,7 +4,7 @@ import dev.mesh.protocols.Bytes;
 import java.nio.ByteBuffer;
 
 /**
- * The keys of a stored state: its bytes are divided into numbered parts, each a record with its own
+ * The keys under which a machine's state is stored. The state is divided into numbered parts, each a record with its own
  * checksum. A first record holds the number of parts.
  */
 final class StatePart {

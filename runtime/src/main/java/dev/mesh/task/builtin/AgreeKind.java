@@ -30,8 +30,8 @@ import java.util.function.Consumer;
  */
 public final class AgreeKind implements TaskHandler {
   /**
-   * The maximum number of checks of the runs. Each check and each pause is a durable step, and a
-   * task may have only 1,000 steps. With their pauses, this many checks take more than a day.
+   * How many times at most the handler checks the runs. Each check and each pause is a durable step, and a
+   * task may have only 1,000 steps. The checks and the pauses between them add up to more than a day.
    */
   private static final int MAX_LOOKS = 480;
 
@@ -40,8 +40,7 @@ public final class AgreeKind implements TaskHandler {
   private static final double PAUSE_GROWTH = 1.25;
 
   /**
-   * Once enough runs agree, the handler waits up to this many more pauses for the other runs, to
-   * detect differing results.
+   * Once enough runs agree, the handler keeps checking the remaining runs in order to detect differing results. It pauses at most this many more times.
    */
   private static final int GRACE_PAUSES = 8;
 

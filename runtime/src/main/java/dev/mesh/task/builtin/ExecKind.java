@@ -24,11 +24,11 @@ import java.util.function.Function;
 
 /**
  * Runs a command such as {@code {"command": ["ls", "-l"]}}, without a shell, in the peer's working
- * folder and with an empty standard input. If the submitter has sent a file along (see {@link
+ * folder and with an empty standard input. If the submitter has attached a file (see {@link
  * SentFile}), {@code {}} in the command stands for the file's path; without this placeholder, the
  * path is the last argument.
  *
- * <p>{@link ExecSettings} limits the programs, their environment and their time.
+ * <p>{@link ExecSettings} limits the programs, their environment and their running time.
  *
  * <p>While the command runs, operators see the end of both output streams, and the latest line of
  * its standard output is the progress of the task.
@@ -175,7 +175,7 @@ final class ExecKind implements TaskHandler {
   }
 
   /**
-   * Keeps the beginning of a stream, and reads all of it, so that the process does not block.
+   * Reads a stream to its end, so that the process does not block, but keeps only the beginning.
    *
    * @param listener gets all text as it arrives
    */

@@ -33,7 +33,7 @@ import javax.net.ssl.TrustManagerFactory;
 /**
  * Notifies a URL that a task has ended: posts {@code {"id", "kind", "status"}}. The header {@value
  * #SIGNATURE} has the HMAC-SHA256 of the body in hexadecimal, with the configured secret as its
- * key. Every answer but a status of 200 to 299 is a failure, after which the mesh tries again.
+ * key. Any status outside 200 to 299 is a failure, after which the mesh tries again.
  */
 public final class NotifyKind implements TypedHandler<Notification> {
   static final String SIGNATURE = "Mesh-Signature";
@@ -100,8 +100,7 @@ public final class NotifyKind implements TypedHandler<Notification> {
   }
 
   /**
-   * Returns a TLS context with the JDK's usual certificates. The script {@code bin/mesh} starts
-   * peers without them, because nothing else needs them.
+   * Returns a TLS context with the JDK's default CA certificates. The script {@code bin/mesh} starts peers without a trust store, because only this class needs one. In that case, this method loads the certificates itself.
    */
   private static SSLContext tls() {
     try {

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A file that the submitter of a task has sent along. Its chunks are in a namespace of the shared
+ * A file that the submitter has attached to a task. Its chunks are in a namespace of the shared
  * memory, under the keys 0, 1, 2 and so on. This peer copies them into a temporary folder, which
  * {@link #close} deletes.
  */

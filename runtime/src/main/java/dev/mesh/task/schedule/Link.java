@@ -10,11 +10,11 @@ import java.util.Optional;
  * One link in the chain of tasks that runs a schedule: a task that waits in the ledger until the
  * next scheduled time.
  *
- * @param chain the chain that it belongs to
+ * @param chain the number of the chain that this link belongs to
  * @param latest the id of the latest task that the schedule has made
  */
 record Link(String schedule, long chain, Instant time, Optional<String> latest) {
-  /** A link must survive temporary failures: without it, the schedule would end. */
+  /** A link must survive temporary failures: if a link failed permanently, the schedule would stop. */
   private static final int RETRIES = Task.MAX_RETRIES;
 
   /**

@@ -28,7 +28,7 @@ public record Schedule(
     LATEST,
     /** The task runs once for each missed time. */
     ALL,
-    /** The task waits for the next time. */
+    /** Missed runs are skipped; the task runs at the next scheduled time. */
     NONE
   }
 
@@ -41,9 +41,9 @@ public record Schedule(
   }
 
   /**
-   * Checks every part.
+   * Validates all components.
    *
-   * @throws InvalidTaskException with the wrong value and the remedy
+   * @throws InvalidTaskException if a value is invalid; the message says how to correct it
    */
   public Schedule {
     Task.checkSchedule(name);
@@ -55,7 +55,7 @@ public record Schedule(
     }
   }
 
-  /** Returns a schedule in UTC that runs once after missed times, and allows overlaps. */
+  /** Returns a schedule in UTC, with the rules {@link Missed#LATEST} and {@link Overlap#ALLOW}. */
   public static Schedule of(String name, String when, Task task) {
     return new Schedule(name, when, ZoneId.of("UTC"), task, Missed.LATEST, Overlap.ALLOW);
   }

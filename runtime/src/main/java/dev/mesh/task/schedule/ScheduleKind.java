@@ -89,7 +89,7 @@ public final class ScheduleKind implements TaskHandler {
     }
   }
 
-  /** Submits a task, unless there is one for this time. */
+  /** Submits a task, unless a task already exists for the same scheduled time. */
   private void submit(Task task) throws Exception {
     try {
       get(tasks.enqueue(task));

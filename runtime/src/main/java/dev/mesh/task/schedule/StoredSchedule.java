@@ -14,8 +14,7 @@ import java.util.Optional;
 /**
  * A schedule as the shared memory keeps it, in JSON.
  *
- * @param chain the number of the chain of tasks that runs the schedule; a replaced schedule gets a
- *     new one
+ * @param chain the number of the chain of tasks that runs the schedule; a replaced schedule gets a new number
  * @param started whether the first task of the chain is in the ledger
  */
 record StoredSchedule(
@@ -28,7 +27,7 @@ record StoredSchedule(
     Job job) {
 
   /**
-   * The task of a schedule without its times.
+   * The template for a schedule's tasks. It contains no absolute times.
    *
    * @param payload in base64
    * @param deadline the time from the start to the deadline
@@ -63,7 +62,7 @@ record StoredSchedule(
         job);
   }
 
-  /** Rounds up, so that a schedule that is put again has the same duration. */
+  /** Rounds the time until a deadline up to whole seconds. Otherwise that time would differ slightly whenever the same schedule is put again. */
   private static Duration wholeSeconds(Duration exact) {
     return Duration.ofSeconds(exact.plusNanos(999_999_999).toSeconds());
   }

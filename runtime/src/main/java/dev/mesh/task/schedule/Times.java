@@ -13,7 +13,7 @@ import java.time.ZonedDateTime;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The times of a schedule: those of a cron expression, or an interval. Immutable. */
+/** The times at which a schedule runs, given by a cron expression or an interval. Immutable. */
 final class Times {
   private static final String EVERY = "every ";
   private static final Duration SHORTEST = Duration.ofSeconds(1);
@@ -82,7 +82,7 @@ final class Times {
   /**
    * Returns the latest scheduled time up to {@code now}.
    *
-   * @param due one of the times, not after {@code now}
+   * @param due a scheduled time that is not after {@code now}
    */
   Instant latest(Instant due, Instant now) {
     Instant latest = before.apply(now).filter(time -> time.isAfter(due)).orElse(due);

@@ -85,7 +85,7 @@ final class DeskHost implements LeaderService {
     desk.flatMap(it -> it.tick(present, node.now())).ifPresent(this::check);
   }
 
-  /** Tells the desk which sessions have ended. After a failure, the next check asks again. */
+  /** Closes the unused sessions of external programs, and tells the desk which of the other sessions have ended. If that query fails, the next check repeats it. */
   private void check(Desk.Sessions outside) {
     outside.unused().forEach(sessions::close);
     sessions
@@ -98,7 +98,7 @@ final class DeskHost implements LeaderService {
             });
   }
 
-  /** Returns the term of the desk. */
+  /** Returns the Raft term in which the desk was created. */
   long term() {
     return term;
   }
@@ -126,7 +126,7 @@ final class DeskHost implements LeaderService {
     }
   }
 
-  /** An entry that one desk has proposed. The outcome must not reach a later desk. */
+  /** An entry that one desk has proposed. The outcome must not be reported to the desk of a later term. */
   private final class ProposedEntry implements Proposal {
     private final Desk proposer;
 

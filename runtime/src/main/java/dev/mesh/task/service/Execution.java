@@ -47,7 +47,7 @@ final class Execution implements TaskContext, Runnable {
   private final Executions.Listener listener;
   private final RunSteps steps;
 
-  /** Whether the run has started, or was withdrawn before that. */
+  /** Whether the run has started, or was withdrawn before it could start. */
   private final AtomicBoolean leftQueue = new AtomicBoolean();
 
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -88,7 +88,8 @@ final class Execution implements TaskContext, Runnable {
       return;
     }
     try {
-      executions.started(run.award()); // writes a file, which an interrupt would close
+      // Log the start before enter() allows interrupts: an interrupt would close the log file.
+      executions.started(run.award());
       listener.started(run.id());
       spans = TaskSpans.start(run);
       enter();
@@ -124,7 +125,7 @@ final class Execution implements TaskContext, Runnable {
   synchronized Optional<RunningHandler> inspect() {
     return Optional.ofNullable(thread)
         .map(it -> Stream.of(it.getStackTrace()).limit(MAX_FRAMES).map(Object::toString).toList())
-        // The detour through UTF-8 replaces half a surrogate pair, which could not be sent.
+        // Encoding as UTF-8 and back replaces unpaired surrogates, which cannot be sent.
         .map(stack -> new RunningHandler(stack, Bytes.utf8(printed.toString()).asUtf8()));
   }
 

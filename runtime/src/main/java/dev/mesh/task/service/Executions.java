@@ -114,7 +114,7 @@ public final class Executions implements AutoCloseable {
     return withdrawn;
   }
 
-  /** Lets a handler continue after a step that the ledger has stored. */
+  /** Tells a handler that the ledger has stored its step, so that the handler can continue. */
   void stored(StepId step) {
     Execution execution = open.get(step.run());
     if (execution != null) {

@@ -15,7 +15,7 @@ public final class Handlers {
   private volatile Set<String> kinds = Set.of();
 
   /**
-   * @param changed runs after each change of the kinds
+   * @param changed a callback that runs after each registration
    */
   public Handlers(Runnable changed) {
     this.changed = changed;

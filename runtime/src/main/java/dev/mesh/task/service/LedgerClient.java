@@ -24,7 +24,7 @@ final class LedgerClient {
   private final OpenCalls calls;
 
   /**
-   * The numbers of calls. They start at the current time, because late answers to calls from before
+   * Generates call numbers. The numbers start at the current time, because late answers to calls from before
    * a restart may still arrive.
    */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
@@ -38,7 +38,7 @@ final class LedgerClient {
     this.calls = calls;
   }
 
-  /** Returns the failure of a write while this peer refuses writes; empty if it accepts them. */
+  /** Returns the exception with which this peer currently refuses writes; empty if the peer accepts writes. */
   Optional<TasksException> refusal() {
     return readOnly
         .get()

@@ -67,8 +67,7 @@ final class MeshClaims implements TaskClaims {
   }
 
   /**
-   * Keeps a new session alive while the claim waits. The session ends unless the program gets
-   * tasks.
+   * Keeps a new session alive while the claim waits. If the claim gets tasks, the claiming program takes over the session; otherwise the session is closed.
    */
   private CompletionStage<List<Claimed>> claimUnder(KeptSession session, Claim claim) {
     return claimUnder(session.id(), claim)

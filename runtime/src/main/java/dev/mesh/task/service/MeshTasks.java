@@ -131,7 +131,7 @@ public final class MeshTasks implements Tasks {
     return enqueueFrom(0, tasks, outcomes).thenApply(done -> outcomes);
   }
 
-  /** Submits a chunk of the tasks, and the next chunk when all of these are accepted or refused. */
+  /** Submits the tasks in chunks. Each chunk waits until all tasks of the previous chunk are accepted or refused. */
   private CompletionStage<Void> enqueueFrom(int first, List<Task> tasks, List<Outcome> outcomes) {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);

@@ -26,7 +26,7 @@ public record NotifySettings(Set<String> hosts, String secret) {
     return new NotifySettings(hosts, secret);
   }
 
-  /** Returns the reason why this peer does not call a URL; empty if it does. */
+  /** Returns the reason why this peer must not call a URL; empty if the URL is allowed. */
   public Optional<InvalidTaskException> refusal(URI url) {
     return hosts.contains(url.getHost())
         ? Optional.empty()

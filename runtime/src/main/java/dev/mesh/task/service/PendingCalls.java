@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * The callers at this peer that wait for an answer of the ledger. Used on the event loop alone. The
+ * The callers at this peer that wait for an answer from the ledger. Used only on the event loop. The
  * callers continue on another thread, because their callbacks may take long.
  */
 final class PendingCalls {
@@ -56,7 +56,7 @@ final class PendingCalls {
     }
   }
 
-  /** Notes that the ledger has no room for a task yet. The call goes on. */
+  /** Notes that the ledger has no room for a task yet. The call stays pending. */
   void refusedForNow(Answer.Refused refused) {
     TaskCall call = calls.get(refused.call());
     if (call != null && refused.reason() == Answer.Reason.FULL) {
@@ -64,7 +64,7 @@ final class PendingCalls {
     }
   }
 
-  /** Removes a call that has failed for its caller, and returns whether it was pending. */
+  /** Removes a call whose caller has given up, and returns whether the call was pending. */
   boolean remove(TaskCall call) {
     return calls.remove(call.call.number()) != null;
   }

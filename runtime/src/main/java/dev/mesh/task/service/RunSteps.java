@@ -31,7 +31,7 @@ final class RunSteps implements DurableSteps {
   /** The pause before a call is repeated after a temporary failure. */
   private static final long PAUSE_MILLIS = 1_000;
 
-  /** Ends the handler's run because it waits. */
+  /** Thrown to end the current run when the handler has to wait. */
   static final class Suspended extends Error {
     private static final long serialVersionUID = 1L;
 
@@ -47,7 +47,7 @@ final class RunSteps implements DurableSteps {
      */
     void add(Step step);
 
-    /** Sends the steps that were added, because the handler waits for them. */
+    /** Sends the steps that were added, because the handler is waiting until they are stored. */
     void flush();
   }
 
@@ -59,7 +59,7 @@ final class RunSteps implements DurableSteps {
   /** The steps of earlier runs and of this one. */
   private Steps steps;
 
-  /** The names of the steps that this run has begun or repeated. */
+  /** The names of the steps that this run has begun or replayed. */
   private final Set<String> used = new HashSet<>();
 
   private final Set<String> unstored = new HashSet<>();

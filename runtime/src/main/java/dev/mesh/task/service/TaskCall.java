@@ -17,8 +17,7 @@ final class TaskCall extends OpenCalls.Call<Answer> {
   private volatile Optional<String> refusal = Optional.empty();
 
   /**
-   * @param givenUp runs on any thread when the caller has been told of a failure, and stops the
-   *     retries
+   * @param givenUp a callback that stops the retries. It runs, on any thread, after the caller has been told of a failure
    */
   TaskCall(Call call, Consumer<TaskCall> givenUp) {
     this.call = call;

@@ -46,7 +46,7 @@ sealed interface TaskFrame {
   /** The approximate size of an item without its payload or result. */
   int ITEM_BYTES = 128;
 
-  /** The usual size of everything but the items. */
+  /** The typical size of a frame without its items. */
   int OTHER_BYTES = 1024;
 
   int CALLS = 1;
@@ -56,7 +56,7 @@ sealed interface TaskFrame {
   int NOT_LEADING = 5;
   int LEADING = 6;
 
-  /** Splits the frame into parts that fit into a message of the streams between peers. */
+  /** Splits the frame into parts that each fit into one message between peers. */
   default List<? extends TaskFrame> parts() {
     if (bytes() < PART_BYTES) {
       return List.of(this);

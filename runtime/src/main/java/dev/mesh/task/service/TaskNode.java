@@ -42,8 +42,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs this peer's state machines for tasks: one for the calls of its applications, the {@link
- * Worker}, and the {@link Desk}. The desk schedules all tasks, and exists only while this peer's
+ * Runs this peer's three state machines for tasks: the {@link Worker}, the {@link Desk}, and a machine that tracks the calls of local applications. The desk schedules all tasks, and exists only while this peer's
  * replica leads the ledger. The node runs on the event loop of the groups. Every event schedules a
  * turn if none is pending. A turn processes all events since the previous turn, so that many tasks
  * share messages and log entries.
@@ -326,7 +325,7 @@ public final class TaskNode {
     }
   }
 
-  /** Sends a new leader this peer's open calls and the state of its worker. */
+  /** Sends this peer's open calls and worker state to a new leader. */
   private void introduce() {
     calls.leaderChanged(now());
     worker.leaderChanged(now());
@@ -346,8 +345,7 @@ public final class TaskNode {
   }
 
   /**
-   * Returns whether this peer must look for the leader. It must if it knows no leader. It also must
-   * if the known leader is not live, unless a local replica will report the next leader.
+   * Returns whether this peer must look for the leader. The result is true if no leader is known. It is also true if the known leader is not live and there is no local replica to report the next leader.
    */
   private boolean mustSeekLeader(WorkerLiveness present) {
     Optional<PeerId> known = leader.get();
@@ -363,7 +361,7 @@ public final class TaskNode {
     }
   }
 
-  /** Places tasks by the present ring. Call it when peers have joined or left. Any thread. */
+  /** Gives the desk the current hash ring for placing tasks. Call this method when peers have joined or left. Any thread. */
   public void updateRing() {
     run(
         () -> {
@@ -438,7 +436,7 @@ public final class TaskNode {
   }
 
   /**
-   * Drops ended tasks and records of performance that are too old. Call it now and then. Any
+   * Drops old ended tasks and old performance records. Call this method periodically. Any
    * thread.
    */
   public void forgetOld() {

@@ -25,7 +25,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
   /** The retries of the wrapping task, whose handler fails if the ledger does not answer. */
   private static final int RETRIES = 10;
 
-  /** The conditions that each run takes from the original task. */
+  /** The settings that each run inherits from the original task. */
   record Terms(
       String kind, Task.PeerChoice peer, int priority, int retries, Optional<Task.Limit> limit) {}
 

@@ -13,7 +13,7 @@ import java.util.List;
 
 /**
  * A change of the directory, answered by group 0 with a {@link DirectoryAnswer}. Any command may be
- * committed more than once: a repetition changes nothing and is answered as done.
+ * committed more than once: a repetition changes nothing and is reported as successful.
  *
  * <p>Encoded as format version (1 byte), kind (1 byte) and the fields in order.
  */
@@ -118,9 +118,9 @@ public sealed interface DirectoryCommand {
   }
 
   /**
-   * Records the members of a group. Ignored if a later configuration is already recorded.
+   * Records the members of a group. Ignored if a later membership is already recorded.
    *
-   * @param index the index of this configuration in the group's log
+   * @param index the index of this membership in the group's log
    */
   record MembersChanged(GroupId group, Membership members, long index) implements DirectoryCommand {
     static final int KIND = 5;

@@ -8,9 +8,9 @@ import dev.mesh.protocols.directory.Directory;
 import java.util.Optional;
 
 /**
- * Asks a replica of group 0 for its directory, unless the caller has that version already.
+ * Asks a replica of group 0 for its directory, if that directory is newer than the caller's.
  *
- * @param version the caller's version; 0 if it has none
+ * @param version the version of the caller's directory; 0 if the caller has no directory
  */
 public record DirectoryQuery(long version) {
   private static final int FORMAT = 1;

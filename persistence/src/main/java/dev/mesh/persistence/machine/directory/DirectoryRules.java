@@ -126,8 +126,7 @@ final class DirectoryRules {
 
   /**
    * Returns the registered peer with the same name and address as the new peer. The old peer has
-   * lost its disk and is replaced, and its replicas are removed like those of any unregistered
-   * peer.
+   * lost its disk and is replaced. Its replicas are then removed, as for any peer that is no longer registered.
    */
   private static Optional<PeerId> predecessor(DirectoryCommand.Register register, Directory now) {
     return now.peers().entrySet().stream()

@@ -7,7 +7,7 @@ import dev.mesh.protocols.Bytes;
 import java.util.UUID;
 
 /**
- * The journal's data about one persistent actor besides its events: which writer may append, and
+ * The journal's metadata about one persistent actor: which writer may append, and
  * where the events end. All rules of {@link JournalMachine} look at this state only, so that
  * applying a command never reads an event. Used by the machine's thread.
  */
@@ -29,10 +29,10 @@ final class ActorState {
   /** The actor incarnation that has written in this epoch; empty if none has. */
   String writer = "";
 
-  /** The sequence number of the last event that was ever appended. Never falls. */
+  /** The sequence number of the last event that was ever appended. Never decreases. */
   long highestSeqNr;
 
-  /** All events up to this one are deleted. At most {@link #highestSeqNr}. */
+  /** All events up to this sequence number are deleted. At most {@link #highestSeqNr}. */
   long deletedTo;
 
   /**
@@ -53,7 +53,7 @@ final class ActorState {
   /** The number of stored parts of {@link #save}. */
   int nextPart;
 
-  /** The number of all parts of {@link #save}. The snapshot is complete when all are stored. */
+  /** The total number of parts of {@link #save}. The snapshot is complete when all are stored. */
   int parts;
 
   JournalAnswer answer(Status status) {
@@ -86,7 +86,7 @@ final class ActorState {
     return state;
   }
 
-  /** Decodes a stored state. {@code stored} is null for an actor that was never claimed. */
+  /** Decodes a stored state. {@code stored} is null if there was never a {@link JournalCommand.Claim} for the actor. */
   static ActorState ofStored(Bytes stored) {
     return stored == null ? new ActorState() : decode(stored);
   }

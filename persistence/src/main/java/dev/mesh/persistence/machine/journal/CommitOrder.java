@@ -13,13 +13,12 @@ import dev.mesh.protocols.Bytes;
  * eventsBySlices} queries. Each event has a commit number, counted from 1 in its group. The numbers
  * are the same at every replica and are never used again.
  *
- * <p>The events of one append are called a run. A run has consecutive commit numbers and two rows:
- * one is found by the commit number of the run's last event, the other by the persistence id. Used
+ * <p>The events of one append are called a run. The events of a run have consecutive commit numbers. Each run is stored in two rows: the key of one row contains the commit number of the run's last event, and the key of the other contains the persistence id. Used
  * by the machine's thread.
  */
 final class CommitOrder {
   /**
-   * The maximum number of runs that one command deletes, because each must be read. The remaining
+   * The maximum number of runs that one command deletes, because each run must be read before it is deleted. The remaining
    * runs are left to the next deletion, and queries do not show them meanwhile.
    */
   private static final int MAX_RUNS_DELETED = 1024;
@@ -28,7 +27,7 @@ final class CommitOrder {
 
   /** The events of one append. */
   record Run(String persistenceId, long firstSeqNr, long firstNumber, int count) {
-    /** Decodes the row that is found by the commit number of the run's last event. */
+    /** Decodes the row whose key contains the commit number of the run's last event. */
     static Run decode(byte[] key, Bytes value) {
       BinaryReader in = new BinaryReader(value);
       String id = in.text();
@@ -83,7 +82,7 @@ final class CommitOrder {
   }
 
   /**
-   * Deletes the runs of an actor that end at {@code toSeqNr} or before, oldest first.
+   * Deletes an actor's runs that end at or before {@code toSeqNr}, oldest first.
    *
    * @param firstRun the first sequence number of the oldest run
    * @return the first sequence number of the oldest run that is left

@@ -9,8 +9,8 @@ import dev.mesh.protocols.Bytes;
  * actor.
  *
  * @param epoch the epoch that began with the last {@link JournalCommand.Claim}
- * @param highestSeqNr the last event that was ever appended; 0 if there is none
- * @param deletedTo all events up to this one are deleted; 0 if none is
+ * @param highestSeqNr the sequence number of the last event that was ever appended; 0 if there is none
+ * @param deletedTo the sequence number up to which all events are deleted; 0 if no event is deleted
  */
 public record JournalAnswer(Status status, long epoch, long highestSeqNr, long deletedTo) {
   /** The outcome of a command. Do not reorder the constants: they are encoded by position. */
@@ -18,7 +18,7 @@ public record JournalAnswer(Status status, long epoch, long highestSeqNr, long d
     /** The command was applied, now or when it was first committed. */
     DONE,
     /**
-     * A later recovery has claimed the persistence id, or another actor writes with the same id.
+     * A later recovery has taken over the persistence id with a {@link JournalCommand.Claim}, or another actor writes with the same id.
      */
     FENCED,
     /** Other events already have these sequence numbers. */

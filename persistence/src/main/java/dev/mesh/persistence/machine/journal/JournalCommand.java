@@ -56,7 +56,7 @@ public sealed interface JournalCommand {
   /**
    * Appends all the events, or none of them.
    *
-   * @param epoch the epoch that the writer's claim has begun
+   * @param epoch the epoch that began with the writer's {@link Claim}
    * @param writer identifies the incarnation of the persistent actor
    * @param firstSeqNr the sequence number of the first event; the others follow without a gap
    * @param checksum see {@link #checksumOf}
@@ -123,8 +123,8 @@ public sealed interface JournalCommand {
    * becomes visible and replaces any other snapshot with the same sequence number. The next save
    * deletes the parts of an unfinished snapshot.
    *
-   * @param part numbered from 0
-   * @param of the number of parts
+   * @param part the number of this part, counted from 0
+   * @param of the total number of parts
    * @param checksum the CRC-32C of the bytes
    */
   record SaveSnapshotPart(

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * Where the journal is stored. Each row of {@link JournalMachine} has one of these keys; the first
+ * The keys under which the journal is stored. Each row of {@link JournalMachine} has one of these keys; the first
  * byte says what the row is:
  *
  * <ul>
@@ -19,8 +19,7 @@ import java.util.UUID;
  *   <li>{@code 7}: the last commit number
  * </ul>
  *
- * In rows 2 to 5 the id is prefixed with its length (2 bytes). Numbers take 8 bytes, save ids 16
- * and parts 4. {@code GroupKeys} says where a group's rows lie in the peer's store.
+ * In keys of kinds 2 to 5, the persistence id is prefixed with its length (2 bytes). Sequence numbers and commit numbers take 8 bytes, save ids 16 bytes, and part numbers 4 bytes. {@code GroupKeys} says where a group's rows are in the peer's store.
  */
 final class JournalKeys {
   private static final byte ACTOR = 1;

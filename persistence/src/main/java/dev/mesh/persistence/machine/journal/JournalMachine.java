@@ -35,7 +35,7 @@ public final class JournalMachine implements MachinePart {
   private final CommitOrder order;
   private final JournalQueries queries;
 
-  /** Opens the journal in {@code store}. It is empty at first. */
+  /** Opens the journal in {@code store}. The journal of a new group is empty. */
   public JournalMachine(GroupStore store) {
     this(store, CACHED_ACTORS);
   }
@@ -175,7 +175,7 @@ public final class JournalMachine implements MachinePart {
 
   /**
    * Stores the next part of a snapshot. The snapshot becomes visible with its last part. Part 0 of
-   * a new snapshot drops an unfinished one.
+   * a new snapshot deletes the actor's unfinished snapshot, if there is one.
    */
   private Status saveSnapshotPart(
       JournalCommand.SaveSnapshotPart save, ActorState actor, GroupChanges changes) {

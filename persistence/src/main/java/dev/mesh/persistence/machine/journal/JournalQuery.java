@@ -89,7 +89,7 @@ public sealed interface JournalQuery {
   }
 
   /**
-   * Lists the persistence ids after {@code after} that have ever had an event. The answer is an
+   * Lists the persistence ids that have ever had an event, starting after the id {@code after}. The answer is an
    * {@link IdsPage}.
    */
   record PersistenceIds(String after, int limit) implements JournalQuery {
@@ -148,10 +148,10 @@ public sealed interface JournalQuery {
   /**
    * Events in the order of their sequence numbers.
    *
-   * @param deletedTo all events up to this one are deleted
-   * @param highestSeqNr the last event that was ever appended
+   * @param deletedTo the sequence number up to which all events are deleted
+   * @param highestSeqNr the sequence number of the last event that was ever appended
    * @param firstSeqNr the sequence number of the first row; the others follow without a gap
-   * @param rows see {@code EventRow} in {@code persistence.replicated}
+   * @param rows the stored events, see {@code EventRow} in {@code persistence.replicated}
    */
   record EventsPage(long deletedTo, long highestSeqNr, long firstSeqNr, List<Bytes> rows) {
     Bytes encode() {
@@ -182,15 +182,15 @@ public sealed interface JournalQuery {
   /**
    * An event with its commit number.
    *
-   * @param number counts the events that the group has committed, from 1
-   * @param row see {@link EventsPage}
+   * @param number the commit number: the event's position among all events that the group has committed, counted from 1
+   * @param row the stored event, see {@link EventsPage}
    */
   record CommittedEvent(long number, String persistenceId, long seqNr, Bytes row) {}
 
   /**
    * Events in the order of their commit numbers.
    *
-   * @param through all matching events up to this number are in this page or an earlier one
+   * @param through a commit number; all matching events up to this number are in this page or an earlier page
    * @param last the number of the last event that the group has committed
    */
   record SlicesPage(long through, long last, List<CommittedEvent> events) {

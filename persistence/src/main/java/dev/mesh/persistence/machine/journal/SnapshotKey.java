@@ -8,7 +8,7 @@ import java.util.UUID;
  * Identifies a saved snapshot of a persistent actor.
  *
  * @param seqNr the sequence number of the last event that the snapshot contains
- * @param saveId differs between two snapshots that were saved with the same sequence number
+ * @param saveId an id that distinguishes snapshots that were saved with the same sequence number
  */
 public record SnapshotKey(long seqNr, UUID saveId) {
   void writeTo(BinaryWriter out) {

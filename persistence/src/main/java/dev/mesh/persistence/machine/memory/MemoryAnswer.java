@@ -7,7 +7,7 @@ import dev.mesh.protocols.Bytes;
 /**
  * The answer to a {@link MemoryCommand}.
  *
- * @param number depends on command and status. After a put, a deletion or a mismatch: the key's
+ * @param number a result whose meaning depends on the command and the status. After a put, a deletion or a mismatch: the key's
  *     version (0 if the key does not exist). After an expiry: the number of deleted entries. If the
  *     memory is full: the number of keys or bytes in it. After a transaction: the version of the
  *     last value written

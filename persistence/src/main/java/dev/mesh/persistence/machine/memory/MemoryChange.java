@@ -9,8 +9,7 @@ import java.util.Optional;
 /**
  * One change of a key, as watchers receive it.
  *
- * @param revision the number of the change in its group; it is also the version that a put gives to
- *     the key
+ * @param revision the number of the change in its group; for a put, it is also the key's new version
  * @param entry the new value; empty unless the kind is {@link Kind#PUT}
  */
 public record MemoryChange(Kind kind, String key, long revision, Optional<MemoryEntry> entry) {

@@ -42,7 +42,7 @@ public sealed interface MemoryCommand {
    * Stores a value, if the key has the expected version and the memory stays within its limits.
    *
    * @param expected {@link #ANY}, {@link #ABSENT} or the version that the key must have
-   * @param limits what the memory of the group may hold; a put that adds nothing is always accepted
+   * @param limits how much the memory of the group may hold; the limits do not apply to a put that adds neither a key nor bytes
    */
   record Put(
       String namespace,
@@ -176,7 +176,7 @@ public sealed interface MemoryCommand {
    * Deletes entries that have expired. An entry stays if a write has extended its lifetime after
    * the list {@code due} was made.
    *
-   * @param nowMillis the clock of the peer that sends the command; replicas read no clock
+   * @param nowMillis the current time at the peer that sends the command; replicas read no clock
    */
   record Expire(long nowMillis, List<Due> due) implements MemoryCommand {
     static final int KIND = 3;

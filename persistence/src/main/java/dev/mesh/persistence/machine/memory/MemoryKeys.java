@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Where the shared memory is stored. Each row of {@link MemoryMachine} has one of these keys; the
+ * The keys under which the shared memory is stored. Each row of {@link MemoryMachine} has one of these keys; the
  * first byte says what the row is:
  *
  * <ul>
@@ -19,7 +19,7 @@ import java.util.Arrays;
  *
  * Each namespace and session is prefixed with its length (2 bytes). With this layout, entries are
  * sorted by the bytes of their keys, expiries by time and changes by revision. The namespace
- * decides which group has an entry. {@code GroupKeys} says where a group's rows lie in the peer's
+ * decides which group stores an entry. {@code GroupKeys} says where a group's rows are in the peer's
  * store.
  */
 final class MemoryKeys {
@@ -79,8 +79,7 @@ final class MemoryKeys {
   }
 
   /**
-   * Returns the start of the key range of a session's bindings: the rows that mark the entries that
-   * end with the session.
+   * Returns the first key of a session's bindings. A binding is a row that marks an entry for deletion when the session ends.
    */
   static byte[] bindingsOf(String session) {
     return name(ByteBuffer.allocate(1 + nameSize(session, "")).put(BINDING), session, "");

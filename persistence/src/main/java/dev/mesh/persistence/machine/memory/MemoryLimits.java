@@ -5,7 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 
 /**
  * Limits for the memory of one group. Each put carries the limits of the peer that sends it: peers
- * can be configured differently, but all replicas must decide alike.
+ * can be configured differently, but all replicas must make the same decision.
  *
  * @param maxKeys the maximum number of keys, over all namespaces of the group
  * @param maxBytes the maximum total size of all entries, counting namespace, key and value

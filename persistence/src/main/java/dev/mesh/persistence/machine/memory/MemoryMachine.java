@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  * written again.
  */
 public final class MemoryMachine implements MachinePart {
-  /** The number of latest changes that watchers can read. Must be equal at all replicas. */
+  /** The number of latest changes that watchers can read. All replicas must use the same number. */
   static final int CHANGES_KEPT = 16_384;
 
   private static final int NUMBER = 1;
@@ -44,7 +44,7 @@ public final class MemoryMachine implements MachinePart {
   private MemoryTotals totals; // null until loaded
   private boolean changed;
 
-  /** Opens the memory in {@code store}. It is empty at first. */
+  /** Opens the memory in {@code store}. The memory of a new group is empty. */
   public MemoryMachine(GroupStore store) {
     this.rows = new WriteBackCache(store);
     this.queries = new MemoryQueries(store);
@@ -107,7 +107,7 @@ public final class MemoryMachine implements MachinePart {
     return new MemoryEntry(totals().revision() + 1, value, lifetime);
   }
 
-  /** Refuses a change that lets the memory grow beyond a limit. */
+  /** Refuses a change that would make the memory grow beyond a limit. */
   private Optional<MemoryAnswer> refusal(MemoryTotals next, MemoryLimits limits) {
     MemoryTotals now = totals();
     if (next.keys() > now.keys() && next.keys() > limits.maxKeys()) {
@@ -221,8 +221,8 @@ public final class MemoryMachine implements MachinePart {
   /**
    * Changes the entry of a key.
    *
-   * @param old null if the key does not exist
-   * @param next null to delete the key
+   * @param old the current entry, or null if the key does not exist
+   * @param next the new entry, or null to delete the key
    */
   private void replace(Row change, MemoryEntry old, MemoryEntry next, GroupChanges changes) {
     byte[] row = MemoryKeys.entry(change.namespace(), change.key());
@@ -238,7 +238,7 @@ public final class MemoryMachine implements MachinePart {
     recordChange(totals().replaced(row, old, next), change, changes);
   }
 
-  /** Returns the rows by which an entry is found when its lifetime is over. */
+  /** Returns the keys of an entry's index rows. These rows are used to find the entry when it expires or its session ends. */
   private static List<byte[]> indexRows(Row name, Lifetime lifetime) {
     List<byte[]> indexes = new ArrayList<>(0);
     if (lifetime.expires()) {

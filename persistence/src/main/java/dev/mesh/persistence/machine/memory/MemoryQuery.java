@@ -113,7 +113,7 @@ public sealed interface MemoryQuery {
   }
 
   /**
-   * Lists the keys of all namespaces that have changed after a revision. The answer is a {@link
+   * Lists the keys that have changed after the revision {@code since}, in all namespaces. The answer is a {@link
    * KeysPage}.
    */
   record ChangedKeys(long since, int maxBytes) implements MemoryQuery {

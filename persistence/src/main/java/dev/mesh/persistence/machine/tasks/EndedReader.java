@@ -63,7 +63,7 @@ public final class EndedReader {
   }
 
   /**
-   * Adds ended tasks to a list of open ones.
+   * Answers {@code call} by adding the matching ended tasks to the given open tasks.
    *
    * @param open the open tasks that match, in the order of their ids
    */
@@ -99,7 +99,7 @@ public final class EndedReader {
         call.number(), first.values().stream().limit(call.filter().limit()).toList());
   }
 
-  /** Adds a task if it matches, and keeps only the lowest ids up to the limit. */
+  /** Adds a task to {@code first} if it matches the filter. If {@code first} then exceeds the filter's limit, removes the task with the highest id. */
   private static void add(
       TaskRecord task, Call.Filter filter, NavigableMap<String, TaskView> first) {
     TaskView view = TaskView.of(task).brief();

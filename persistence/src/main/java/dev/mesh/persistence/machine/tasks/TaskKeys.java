@@ -3,7 +3,7 @@ package dev.mesh.persistence.machine.tasks;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The keys of the ledger's rows. */
+/** The keys under which the task ledger is stored. */
 final class TaskKeys {
   private static final byte COUNTERS = 1;
   private static final byte HASHES = 2;
@@ -17,7 +17,7 @@ final class TaskKeys {
     return new byte[] {COUNTERS};
   }
 
-  /** Returns the key of the row that holds the hashes for one page of ended tasks. */
+  /** Returns the key of the row that holds the id hashes for one page of ended tasks. */
   static byte[] hashes(int page) {
     return page(HASHES, page);
   }
@@ -27,7 +27,7 @@ final class TaskKeys {
     return page(RECORDS, page);
   }
 
-  /** Reads the number from the key of a page. */
+  /** Reads the page number from the key of a page. */
   static int page(byte[] key) {
     return ByteBuffer.wrap(key, 1, Integer.BYTES).getInt();
   }

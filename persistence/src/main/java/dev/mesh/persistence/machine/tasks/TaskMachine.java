@@ -28,8 +28,7 @@ import java.util.concurrent.Executor;
 /**
  * The replicated state machine of a task ledger. The state is in memory, and the log makes it
  * durable. When the log has grown long, a checkpoint stores all changes since the previous
- * checkpoint, so that the log can be truncated. A task that ends before the next checkpoint
- * therefore never gets a row of its own.
+ * checkpoint, so that the log can be truncated. A task that is submitted and ends between two checkpoints is therefore never stored in a separate row.
  */
 public final class TaskMachine implements StateMachine {
   private final GroupStore store;
@@ -39,7 +38,7 @@ public final class TaskMachine implements StateMachine {
   private long storedIndex;
 
   /**
-   * The pages of the latest checkpoint that cannot be read from disk yet. The pages become readable
+   * The latest checkpoint's pages of ended tasks, kept here while they cannot be read from disk yet. The pages become readable
    * with the write numbered {@link #readableAfter}.
    */
   private List<EndedTasks.Page> unreadable = List.of();
@@ -58,7 +57,7 @@ public final class TaskMachine implements StateMachine {
   /**
    * Opens the ledger of a group, and reads its last checkpoint from disk.
    *
-   * @param reads runs later reads from disk
+   * @param reads the executor for later reads from disk
    */
   public static TaskMachine open(Store store, GroupId group, Executor reads) {
     return new TaskMachine(GroupStore.open(store, group, TaskStore.FORMAT), reads);

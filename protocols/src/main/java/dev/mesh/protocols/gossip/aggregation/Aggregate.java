@@ -5,11 +5,11 @@ import java.util.OptionalDouble;
 /**
  * The statistics of one value over all peers, as one peer has computed them.
  *
- * @param epoch the epoch of {@link Aggregation} that computed them
+ * @param epoch the epoch of {@link Aggregation} that computed the statistics
  * @param roundsOld the number of rounds since the peers were asked for the value
  * @param count the number of peers that have the value; empty if the epoch had no root (the peer
  *     that contributes the reference weight)
- * @param sum empty if the epoch had no root
+ * @param sum the sum over all peers; empty if the epoch had no root
  */
 public record Aggregate(
     String name,

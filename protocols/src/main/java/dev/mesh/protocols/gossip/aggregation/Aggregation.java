@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * ratio of two sums therefore becomes the same everywhere, with an error that falls exponentially.
  * The mean is the ratio of sum and count. The absolute count and sum need a reference: one peer,
  * the root, contributes a weight of 1 in total. If several peers consider themselves the root, the
- * result is corrected by their number; if no peer does, count and sum stay unknown.
+ * result is corrected for the number of roots; if no peer does, count and sum stay unknown.
  *
  * <p>Push-sum is correct only while no part of the sums (the "mass") is lost. A peer therefore
  * repeats each share (the half that it has sent) until it is acknowledged, and a receiver counts it
@@ -38,8 +38,7 @@ public final class Aggregation {
   private static final double MIN_COMPLETE = 0.75;
 
   /**
-   * An epoch lasts at most this many times its usual length, because shares may have been lost with
-   * a peer.
+   * An epoch lasts at most this many times its usual length, because a peer may have died, and only a new epoch makes up for its lost mass.
    */
   private static final long MAX_AGE_EPOCHS = 20;
 
@@ -49,7 +48,7 @@ public final class Aggregation {
    * This peer's contribution if an epoch starts in this round.
    *
    * @param values finite numbers by name, at most {@value Epoch#MAX_NAMES} names in the whole mesh
-   * @param isRoot whether this peer considers itself the root; one of the reachable peers should
+   * @param isRoot whether this peer considers itself the root; this should be true at exactly one of the reachable peers
    * @param otherPeers the approximate number of other peers
    */
   public record Sample(Map<String, Double> values, boolean isRoot, int otherPeers) {
@@ -80,8 +79,7 @@ public final class Aggregation {
   private final List<Send> sends = new ArrayList<>();
 
   /**
-   * The number of the last share. It starts at a random number: a restarted peer must not use
-   * numbers again that others have already counted in the current epoch.
+   * The sequence number of the last share. It starts at a random number: a restarted peer must not reuse numbers that others have already counted in the current epoch.
    */
   private long sequence;
 
@@ -114,12 +112,12 @@ public final class Aggregation {
     return List.copyOf(sends);
   }
 
-  /** Returns what the last finished epoch says about a value; empty if it says nothing. */
+  /** Returns the statistics of a value from the last finished epoch; empty if there are none. */
   public Optional<Aggregate> result(String name) {
     return finished.flatMap(epoch -> epoch.aggregate(name, round));
   }
 
-  /** Returns what the last finished epoch says about all values, by name. */
+  /** Returns the statistics of all values from the last finished epoch, by name. */
   public Map<String, Aggregate> results() {
     Map<String, Aggregate> results = new TreeMap<>();
     finished
@@ -129,7 +127,7 @@ public final class Aggregation {
     return results;
   }
 
-  /** Returns what the current epoch says about a value so far. Early estimates are far off. */
+  /** Returns the current epoch's estimate of a value's statistics. Early estimates are far off. */
   public Optional<Aggregate> estimate(String name) {
     return current.flatMap(epoch -> epoch.aggregate(name, round));
   }

@@ -14,9 +14,7 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * One peer's state in one epoch of {@link Aggregation}. Invariant: the masses that the peers hold
- * and the shares that are sent but not yet counted add up to what all peers contributed, unless a
- * peer dies.
+ * One peer's state in one epoch of {@link Aggregation}. Invariant: unless a peer dies, the {@link Mass} held by all peers plus the shares in flight equals the sum of all contributions.
  */
 final class Epoch {
   /**
@@ -25,10 +23,10 @@ final class Epoch {
    */
   static final int MAX_PENDING = 32;
 
-  /** The maximum number of shares that are counted. Later ones stay with their senders. */
+  /** The maximum number of shares that a peer accepts in an epoch. Further shares are not acknowledged, so their senders keep them. */
   static final int MAX_RECEIPTS = 1024;
 
-  /** The maximum number of named values. A share that would add more stays with its sender. */
+  /** The maximum number of named values. A share that would exceed this limit is not acknowledged, so its sender keeps it. */
   static final int MAX_NAMES = 64;
 
   /** The maximum number of roots. If there are more, count and sum stay unknown. */
@@ -94,7 +92,7 @@ final class Epoch {
     pending.remove(sequence);
   }
 
-  /** Adds a share to the held mass. Returns whether it is counted, now or earlier. */
+  /** Adds a share to the held mass. Returns whether the share has been counted, by this call or an earlier call. */
   boolean add(Share share) {
     Receipt receipt = new Receipt(share.from(), share.sequence());
     if (receipts.contains(receipt)) {

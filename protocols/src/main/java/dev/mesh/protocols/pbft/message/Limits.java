@@ -1,7 +1,7 @@
 package dev.mesh.protocols.pbft.message;
 
 /**
- * The sizes of the protocol, which must be equal at all replicas. Only tests use other values than
+ * The size parameters of the protocol, which must be equal at all replicas. Only tests use values other than
  * {@link #USUAL}.
  *
  * @param checkpointInterval the distance between two checkpoints, in sequence numbers

@@ -7,7 +7,7 @@ import dev.mesh.protocols.Bytes;
 /**
  * One replica's answer to a request.
  *
- * @param view tells the client where to send its next request
+ * @param view the replica's current view, from which the client learns which replica is the primary
  */
 public record Reply(long view, Lane lane, long number, Bytes answer) implements PbftMessage {
   public Reply inView(long current) {

@@ -9,9 +9,9 @@ import java.util.Optional;
  * others answer with what the sender lacks.
  *
  * @param isActive whether the view has begun; false while the replica waits for the NEW-VIEW
- * @param wantedView greater than {@code view} if the replica wants another primary
+ * @param wantedView the view that the replica wants to be in; greater than {@code view} if the replica wants another primary
  * @param stable the sequence number of the stable checkpoint
- * @param committed all batches up to this number are committed
+ * @param committed the sequence number up to which all batches are committed
  * @param recovery present while the replica does not vote because it has lost its disk
  */
 public record StatusReport(
@@ -25,9 +25,9 @@ public record StatusReport(
     implements PbftMessage {
 
   /**
-   * The needs of a replica that has lost its disk.
+   * The recovery state of a replica that has lost its disk.
    *
-   * @param nonce asks for a {@link RecoveryAnswer}
+   * @param nonce a random number, which the other replicas repeat in their {@link RecoveryAnswer}
    * @param awaitedCheckpoint the checkpoint that must become stable before the replica votes; 0 if
    *     unknown
    */

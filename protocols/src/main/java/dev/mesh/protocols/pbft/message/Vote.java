@@ -12,7 +12,7 @@ public record Vote(Phase phase, long view, long sequence, Bytes digest) {
     return new Vote(other, view, sequence, digest);
   }
 
-  /** Returns whether no correct replica would sign both votes. */
+  /** Returns whether the two votes conflict, so that a correct replica would never sign both. */
   public boolean contradicts(Vote other) {
     return phase == other.phase
         && view == other.view

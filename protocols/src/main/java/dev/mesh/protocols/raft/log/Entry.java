@@ -26,7 +26,7 @@ public record Entry(long index, long term, EntryType type, Bytes payload) {
     }
   }
 
-  /** Returns the size in bytes that all limits on logs and messages count. */
+  /** Returns the entry's size in bytes. All size limits for logs and messages use this value. */
   public int size() {
     return OVERHEAD + payload.length();
   }

@@ -32,7 +32,7 @@ import java.util.TreeSet;
  */
 public record Membership(
     List<PeerId> voters, List<PeerId> learners, SortedMap<PeerId, Long> incarnations) {
-  /** The incarnation of the replicas that founded the group. Later ones are random numbers. */
+  /** The incarnation of the replicas that founded the group. Replicas that are created later get a random incarnation. */
   public static final long FIRST_INCARNATION = 0;
 
   public static final int MAX_MEMBERS = 100;
@@ -132,7 +132,7 @@ public record Membership(
    * Returns the membership that applies after an operator has declared {@code lost} peers gone for
    * good.
    *
-   * <p>If the remaining voters are a majority, the membership stays: they can remove the lost peers
+   * <p>If the remaining voters are a majority, the membership is unchanged, because these voters can remove the lost peers
    * by an ordinary change. Otherwise the lost peers are dropped from the membership at once. If no
    * voter remains, the result is {@link #NONE}, because a learner may lack committed entries.
    */
@@ -149,7 +149,7 @@ public record Membership(
     return peers.stream().filter(other -> !other.equals(peer)).toList();
   }
 
-  /** Returns whether {@code present} voters can elect and commit. */
+  /** Returns whether {@code present} voters are enough to elect a leader and commit entries. */
   public boolean isMajority(int present) {
     return !voters.isEmpty() && Quorum.isMajority(present, voters.size());
   }
@@ -167,7 +167,7 @@ public record Membership(
   /**
    * Reads a membership.
    *
-   * @throws IllegalArgumentException if a newer version wrote it or it breaks a rule of this record
+   * @throws IllegalArgumentException if the membership is invalid or was written by a newer version
    */
   public static Membership readFrom(BinaryReader in) {
     int format = in.u8();

@@ -15,7 +15,7 @@ public final class RaftLog {
   private SnapshotMark compacted;
   private Entry[] ring = new Entry[LEAST_SLOTS];
 
-  /** For each slot, the total size of all entries up to this one, since the process started. */
+  /** For each slot, a running total of entry sizes, up to and including the slot's entry. The total starts when the process starts. */
   private long[] weight = new long[LEAST_SLOTS];
 
   private int head;

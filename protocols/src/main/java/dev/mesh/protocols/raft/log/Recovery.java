@@ -6,8 +6,7 @@ import java.util.Set;
 
 /**
  * Rebuilds a replica's persistent state at start from its log records, in the order they were
- * written. Refuses records that contradict each other with {@link IllegalStateException}: a gap
- * could hide a vote or an acknowledgement, and then the replica must not take part. Not
+ * written. Throws {@link IllegalStateException} if the records contradict each other. A record of a vote or of acknowledged entries could then be missing, so the replica must not take part in the group. Not
  * thread-safe.
  *
  * <p>The log writer may have deleted the oldest records (see {@link LogRecord}), so the first entry
@@ -26,7 +25,7 @@ public final class Recovery {
   /**
    * Begins with the state of a replica that has no records.
    *
-   * @param bootstrap the founding members of the group, the same at each of them; {@link
+   * @param bootstrap the founding members of the group, which every founder must list identically; {@link
    *     Membership#NONE} for a replica that joins later. Records on disk take precedence
    */
   public Recovery(Membership bootstrap) {
@@ -129,7 +128,7 @@ public final class Recovery {
   }
 
   /**
-   * Removes entries. If this is the first record, the log writer has already deleted those entries.
+   * Replays a truncation. Does nothing if no entry or snapshot mark has been replayed yet, because the log writer has then already deleted the truncated entries.
    */
   private void truncate(long fromIndex) {
     if (!begun) {

@@ -35,9 +35,7 @@ final class Awards {
   private static final int MAX_SENT = 5;
 
   /**
-   * A stopped peer gives its tasks back and sends its last results. That message may have reached
-   * only the previous leader. So after this time, any tasks that the peer still holds go to other
-   * workers.
+   * Time after which the remaining tasks of a stopped peer go to other workers. A peer gives its tasks back when it stops, but that message may have reached only the previous leader.
    */
   static final long STOPPED_AFTER_MILLIS = 200;
 
@@ -162,7 +160,7 @@ final class Awards {
   /**
    * Records the progress of a program outside the mesh.
    *
-   * @param progress the latest progress note; empty to keep the one before
+   * @param progress the latest progress note; if empty, the previous note is kept
    */
   void onProgress(TaskRecord task, Optional<String> progress, long now) {
     Award award = task.award().orElseThrow();
@@ -207,7 +205,7 @@ final class Awards {
     }
   }
 
-  /** Takes back the tasks that a peer held before its restart: it has forgotten them. */
+  /** Takes back the tasks that a peer held before its restart, because the peer no longer knows them. */
   void loseBefore(WorkerId worker) {
     for (TaskRecord task : state.openTasks()) {
       if (task.isHeld()) {
@@ -244,7 +242,7 @@ final class Awards {
   }
 
   /**
-   * Writes that a worker has lost or returned a task, and lets the task wait for another worker.
+   * Records in the log that a task's worker was lost or has returned the task, and lets the task wait for another worker.
    */
   void giveBack(String id, long token, boolean lost, String why) {
     Drafts.Draft draft = desk.draft();

@@ -80,7 +80,7 @@ final class BlockedTasks {
     desk.end(task, 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.now()), verdict -> {});
   }
 
-  /** Returns the ids of the tasks that have waited for a task, which has now ended. */
+  /** Returns the ids of the tasks that were waiting for {@code task}, which has now ended. */
   Set<String> ended(TaskRecord task) {
     if (task.content().hasPredecessors()) {
       task.content().readSpec().after().tasks().forEach(id -> remove(id, task.id()));
@@ -95,7 +95,7 @@ final class BlockedTasks {
         predecessor, (any, all) -> all.remove(id) && all.isEmpty() ? null : all);
   }
 
-  /** Returns the reason why a task waits here, as a text for users; empty if it does not. */
+  /** Returns the reason why a task waits here, as a text for users; empty if the task is not blocked. */
   Optional<String> why(TaskRecord task, Predecessors after) {
     List<String> open = task.award().isPresent() ? List.of() : open(after);
     if (open.isEmpty()) {

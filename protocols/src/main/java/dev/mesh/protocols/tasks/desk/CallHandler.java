@@ -18,7 +18,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Optional;
 import java.util.Set;
 
-/** Handles the calls of applications on the ledger, at its leader. */
+/** Handles the calls that applications send to the ledger's leader. */
 final class CallHandler {
   private final Desk desk;
   private final LedgerState state;
@@ -173,7 +173,7 @@ final class CallHandler {
         .forEach(this::cancel);
   }
 
-  /** Looks for the failed task. If there is one, the host calls {@link #reopen}. */
+  /** Looks up the task to retry. If that task has failed, the host calls {@link #reopen}. */
   private void retry(PeerId caller, Call.Retry call) {
     replies.find(caller, call, call.id());
   }

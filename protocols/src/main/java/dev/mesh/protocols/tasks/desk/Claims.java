@@ -27,7 +27,7 @@ import java.util.function.BiConsumer;
  * when the program's session has ended.
  */
 final class Claims {
-  /** Tasks are added to an answer while it is smaller than this. */
+  /** Tasks are added to an answer until the answer reaches this size, in bytes. */
   private static final int MAX_ANSWER_BYTES = 256 * 1024;
 
   private static final int PREVIEW_BYTES = 400;
@@ -51,7 +51,7 @@ final class Claims {
   /** The programs whose awards are not committed yet. */
   private final Set<WorkerId> awarding = new HashSet<>();
 
-  /** The sessions that were opened for a single claim, and have got tasks from this leader. */
+  /** The sessions that were opened for a single claim, and have received tasks from this leader. */
   private final Set<String> ownSessions = new HashSet<>();
 
   /** The claims without an answer, oldest first. */

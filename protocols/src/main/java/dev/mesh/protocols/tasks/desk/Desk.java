@@ -32,7 +32,7 @@ import java.util.function.Predicate;
  * leader creates a new desk from the {@link LedgerState}. A pure state machine, not thread-safe.
  * Times are wall clock milliseconds.
  *
- * <p>Every change takes the same path. It joins the current draft of a log entry. {@link
+ * <p>Every change takes the same path. The change is added to the current draft of a log entry. {@link
  * #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed} runs the
  * follow-up action of each change, such as an answer to the caller or an order to a worker.
  *
@@ -58,21 +58,20 @@ public final class Desk {
 
   /**
    * Ended tasks are stored in pages, and the tasks of one retention period are spread over at least
-   * this many pages. A page is dropped as a whole, so a task may be kept a tenth longer than the
-   * retention.
+   * this many pages. A page is dropped as a whole, so a task may be kept up to 10% longer than the retention period.
    */
   private static final int PAGES_PER_RETENTION = 10;
 
   /**
-   * The most ids of dropped tasks that the ledger remembers. Each id takes heap at every replica.
+   * The maximum number of dropped tasks whose ids the ledger remembers. Each id takes heap space at every replica.
    */
   static final int MAX_DROPPED_IDS = 500_000;
 
   /**
    * Work for the host of a desk.
    *
-   * @param answers for each calling peer
-   * @param orders for each worker
+   * @param answers the answers to send, by calling peer
+   * @param orders the orders to send, by worker
    * @param lookups reads of ended tasks, which may be on disk
    */
   public record Output(
@@ -96,8 +95,8 @@ public final class Desk {
   /**
    * The sessions of programs outside the mesh.
    *
-   * @param inUse these hold tasks; the host passes the ended ones to {@link #sessionsEnded}
-   * @param unused these were opened for tasks that have ended since; the host closes them
+   * @param inUse the sessions that hold tasks; if any of these sessions have ended, the host passes them to {@link #sessionsEnded}
+   * @param unused the sessions that were opened for a single claim and no longer hold a task; the host closes these sessions
    */
   public record Sessions(Set<String> inUse, Set<String> unused) {}
 
@@ -128,8 +127,8 @@ public final class Desk {
   /**
    * Creates the desk of a replica that has become the leader.
    *
-   * @param state has applied all entries of earlier leaders
-   * @param ring the peers, for tasks that are placed by hash
+   * @param state the ledger's state, which must have applied all entries of earlier leaders
+   * @param ring the hash ring of the peers, used for tasks that are placed by hash
    */
   public Desk(
       LedgerState state, DeskSettings settings, HashPlacement ring, RandomSource random, long now) {
@@ -175,7 +174,7 @@ public final class Desk {
    * Runs all timers that are due. Call it about ten times a second while the desk is not idle.
    *
    * @param present the live, failed and stopped workers
-   * @return the sessions that the host has to check, about once a second
+   * @return the sessions that the host has to check; present about once a second, and empty otherwise
    */
   public Optional<Sessions> tick(WorkerLiveness present, long time) {
     advanceTime(time);
@@ -219,8 +218,7 @@ public final class Desk {
   }
 
   /**
-   * Drops ended tasks that are too old or take too much space. Their ids stay known for twice the
-   * retention, but only about {@value #MAX_DROPPED_IDS} of them. Call this now and then, also while
+   * Drops ended tasks that are too old or take too much space. Their ids stay known for twice the retention period, up to a limit of about {@value #MAX_DROPPED_IDS} ids. Call this now and then, also while
    * the desk is idle.
    */
   public void forgetOld(long time) {
@@ -263,7 +261,7 @@ public final class Desk {
     drafts.putBack();
   }
 
-  /** Returns whether the next entry has stopped growing, so that waiting gains nothing. */
+  /** Returns whether the next entry takes no more changes, so that the host has no reason to delay proposing it. */
   public boolean hasFullEntry() {
     return drafts.hasFullEntry();
   }
@@ -313,14 +311,14 @@ public final class Desk {
     calls.reopen(caller, call, failed);
   }
 
-  /** Returns the error message for an id that another task has. */
+  /** Returns the error message for a task id that is already in use. */
   public static String conflict(String id) {
     return Submissions.conflict(id);
   }
 
   // ---- placement
 
-  /** Sends an accepted task to its worker, or queues it if it has none. */
+  /** Sends an accepted task to its worker, or queues the task if no worker was chosen. */
   void accepted(TaskRecord task, TaskSpec spec) {
     deadlines.add(spec.deadline(), task.id());
     place(task, spec);
@@ -383,7 +381,7 @@ public final class Desk {
    *
    * @param token the fencing token of the award that led to this end; 0 for other causes, such as a
    *     deadline
-   * @param then runs when the entry is committed, even if the task had already ended in another way
+   * @param then the action to run when the entry is committed, even if the task had already ended in another way
    */
   void end(TaskRecord task, long token, End end, AfterCommit then) {
     Draft draft = draft();

@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The log entries of a leader that are not committed yet. Changes join the latest draft until it is
- * full or the log takes it.
+ * The log entries of a leader that are not committed yet. Changes are added to the latest entry (the draft) until that entry is full or is proposed to the log.
  */
 final class Drafts {
   /** The approximate size at which an entry is full. */
@@ -23,7 +22,7 @@ final class Drafts {
     void run(Verdict verdict);
   }
 
-  /** A log entry that is still growing, and what runs after each of its changes. */
+  /** A log entry that is still growing, with one action for each change. The actions run when the entry is committed. */
   static final class Draft {
     final LedgerEntry entry;
     private final List<AfterCommit> actions = new ArrayList<>();
@@ -32,7 +31,7 @@ final class Drafts {
       entry = new LedgerEntry(now, expectedBytes);
     }
 
-    /** Sets what runs after the latest change. */
+    /** Sets the action to run when the most recently added change is committed. */
     void then(AfterCommit action) {
       actions.add(action);
     }
@@ -44,7 +43,7 @@ final class Drafts {
   /** Entries in the log that are not committed, oldest first. */
   private final Deque<Draft> proposed = new ArrayDeque<>();
 
-  /** The size to reserve for the next entry: a little more than the latest one had. */
+  /** The size to reserve for the next entry: a little more than the size of the previous entry. */
   private int usualBytes = 1024;
 
   /** Returns the entry for the next change. */

@@ -89,7 +89,7 @@ final class Results {
   /**
    * Writes a retry or the end of the task, depending on the handler's result.
    *
-   * @param then runs when that is committed
+   * @param then the action to run when the change is committed
    */
   void settle(TaskRecord task, Result result, AfterCommit then) {
     int failures = task.tries().failures();

@@ -68,7 +68,7 @@ final class Submissions {
    * until the new data, such as a child task, is stored. The limit grows by {@code maxOpenBytes}
    * for each such open task; otherwise, a full ledger could deadlock.
    *
-   * @param depth the number of open tasks that need these bytes, directly or through others
+   * @param depth the number of open tasks that need these bytes, directly or through their child tasks
    */
   boolean hasRoom(long bytes, int depth) {
     return state.heapBytes() + submittedBytes + bytes <= maxOpenBytes * (1 + depth);
@@ -130,7 +130,8 @@ final class Submissions {
   }
 
   private String noPredecessor(String id, Predecessors after) {
-    // If all predecessors are known by now, then one was submitted later in the same entry.
+    // Name an unknown predecessor. If all are known by now, name the newest predecessor:
+    // it was submitted after this task, in the same log entry.
     String missing = Collections.max(after.tasks(), Comparator.comparingLong(this::order));
     return "task '%s' cannot wait for task '%s', which was not submitted before it; submit '%s' first"
         .formatted(id, missing, missing);
@@ -142,7 +143,7 @@ final class Submissions {
         : Long.MAX_VALUE;
   }
 
-  /** Returns the error message for an id that another task has. */
+  /** Returns the error message for a task id that is already in use. */
   static String conflict(String id) {
     return "another task already has the id '" + id + "'; choose another id";
   }

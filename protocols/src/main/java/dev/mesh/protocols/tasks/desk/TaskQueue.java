@@ -35,7 +35,7 @@ final class TaskQueue {
   private final LimitedTasks limited = new LimitedTasks(this::addIfWaiting);
   private final WaitingTasks waiting;
 
-  /** The tasks whose award is not committed yet. They must not get a second one. */
+  /** The tasks whose award is not committed yet. These tasks must not be awarded again. */
   private final Set<String> awarding = new HashSet<>();
 
   /** The tasks that {@link #assignTo} has placed. Idle peers must not take them over. */
@@ -48,7 +48,7 @@ final class TaskQueue {
   private final List<String> removed = new ArrayList<>();
 
   /**
-   * @param ring the peers, for tasks that are placed by hash
+   * @param ring the hash ring of the peers, used for tasks that are placed by hash
    */
   TaskQueue(Desk desk, LedgerState state, HashPlacement ring) {
     this.desk = desk;
@@ -99,7 +99,7 @@ final class TaskQueue {
                     && wait.task().filter(id -> state.openTask(id).isEmpty()).isEmpty());
   }
 
-  /** Adds a task if it still waits for a worker, and returns whether it does. */
+  /** Adds a task if it still waits for a worker, and returns whether the task was added. */
   boolean addIfWaiting(String id) {
     Optional<TaskRecord> task = waitingTask(id);
     task.ifPresent(it -> add(it, it.content().readSpec()));
@@ -152,7 +152,7 @@ final class TaskQueue {
 
   /**
    * Returns whether a task that has not started should leave its worker: another worker could start
-   * it at once, or its worker is overbooked.
+   * it at once, or too many tasks wait at its current worker.
    */
   boolean shouldRecall(String id, WorkerAccount holder) {
     return !pinned.contains(id)
@@ -170,7 +170,7 @@ final class TaskQueue {
    * start time, and a pause of its kind. It does not overrule a limit, or a wait for another task
    * or a signal.
    *
-   * @param then runs when the award is committed, or at once if the task does not wait
+   * @param then the action to run when the award is committed, or at once if the task does not wait
    * @return why the task cannot go to the peer; {@code then} does not run in that case
    */
   Optional<String> assignTo(String id, PeerId peer, Runnable then) {
@@ -241,9 +241,9 @@ final class TaskQueue {
   }
 
   /**
-   * Writes that a worker gets a task.
+   * Records in the log that a task is awarded to a worker.
    *
-   * @param then gets the task when that is committed; empty if the task has ended meanwhile
+   * @param then the action to run when the award is committed. Its argument is the task, or empty if the task has ended meanwhile
    */
   void award(String id, WorkerId winner, Consumer<Optional<TaskRecord>> then) {
     awarding.add(id);
@@ -256,7 +256,7 @@ final class TaskQueue {
         });
   }
 
-  /** Takes the next task that a program outside the mesh wants, with the permit of its limit. */
+  /** Takes the next task that a program outside the mesh wants. If the task has a limit, also takes a permit. */
   Optional<TaskRecord> take(Wanted wanted) {
     Optional<String> next = next(wanted);
     while (next.isPresent() && !limited.acquire(next.get(), desk.now())) {
@@ -297,7 +297,7 @@ final class TaskQueue {
   }
 
   /**
-   * Returns what a task waits for, other than a free worker or the resumption of its paused kind.
+   * Returns what a task waits for. Does not check whether a worker is free or whether the task's kind is paused.
    */
   private Optional<String> obstacle(TaskRecord task, TaskSpec spec) {
     long earliest = Math.max(task.tries().notBefore(), spec.notBefore());

@@ -25,7 +25,7 @@ final class Timers {
     }
   }
 
-  /** Drops the timers of tasks that are not open, once they could outnumber the others. */
+  /** Drops the timers of tasks that are not open, once there are far more timers than open tasks. */
   void dropEnded(LedgerState state) {
     if (timers.size() > MIN_SIZE + 2 * state.openTasks().size()) {
       timers.removeIf(timer -> state.openTask(timer.task()).isEmpty());

@@ -26,10 +26,10 @@ final class WorkerAccount implements Bidder {
   /** The number of tasks that the worker held at its latest report. */
   private int held;
 
-  /** The number of awards sent to the worker. */
+  /** The number of awards (task assignments) sent to the worker. */
   private long awardsSent;
 
-  /** The number of those awards that the worker's latest report covers. */
+  /** The number of sent awards that the worker's latest report covers. */
   private long awardsSeen;
 
   /** Awards that are not committed yet. */
@@ -54,7 +54,7 @@ final class WorkerAccount implements Bidder {
   }
 
   /**
-   * Updates the worker's state from a report. Returns whether its kinds or capabilities have
+   * Updates the worker's state from a report. Returns whether the worker's slots, kinds or capabilities have
    * changed.
    */
   boolean update(WorkerReport report, double latestReputation) {
@@ -75,7 +75,7 @@ final class WorkerAccount implements Bidder {
   // ---- awards
 
   /**
-   * Reserves a place for an award until {@link #release}, when the award is committed or refused.
+   * Reserves room at the worker for an award. Call {@link #release} when the award is committed or refused.
    */
   void pledge() {
     pledged++;
@@ -143,7 +143,7 @@ final class WorkerAccount implements Bidder {
 
   /**
    * Returns whether many tasks wait at a worker that no longer offers a queue. That happens when
-   * long tasks follow short ones. The tasks belong in the ledger's queue, where priorities count.
+   * long tasks follow short ones. The waiting tasks should go back to the ledger's queue, where priorities count.
    */
   boolean isOverbooked() {
     return bid.queue() == 0 && held > 2 * bid.slots();

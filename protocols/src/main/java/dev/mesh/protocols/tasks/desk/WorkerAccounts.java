@@ -32,8 +32,7 @@ final class WorkerAccounts {
   }
 
   /**
-   * Opens an account for the sender of a report, if the sender is new or has restarted. A sender
-   * without a bid is asked for its bid first.
+   * Creates a {@link WorkerAccount} for the sender of a report, if the sender is new or has restarted. If the report has no bid (offer to run tasks), asks the sender for its bid first.
    *
    * @return whether there is a new account
    */

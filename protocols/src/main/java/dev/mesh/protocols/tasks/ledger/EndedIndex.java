@@ -16,7 +16,7 @@ public final class EndedIndex {
   private long[] high = new long[MIN_SLOTS];
   private long[] low = new long[MIN_SLOTS];
 
-  /** UNKNOWN for a free slot; negative for a task that did not complete. */
+  /** The page number in each slot: {@link #UNKNOWN} for a free slot, and negated for a task that did not complete. */
   private int[] pages = new int[MIN_SLOTS];
 
   private int used;
@@ -49,8 +49,8 @@ public final class EndedIndex {
   /**
    * Records the page of a task, in place of an earlier page.
    *
-   * @param completed whether the task has completed, and did not end in another way
-   * @param firstKnown entries of earlier pages may be dropped
+   * @param completed whether the task has completed successfully
+   * @param firstKnown the first page whose ids must stay in the index; entries of earlier pages may be dropped
    * @return whether the task was in the index
    */
   boolean put(Hash id, int page, boolean completed, int firstKnown) {
@@ -72,7 +72,7 @@ public final class EndedIndex {
     return before;
   }
 
-  /** Returns the slot that holds the hash, or the free one where it belongs. */
+  /** Returns the slot that holds the hash, or the free slot where the hash belongs. */
   private int slot(long h, long l) {
     int mask = pages.length - 1;
     int slot = (int) (h ^ (h >>> 29)) & mask;

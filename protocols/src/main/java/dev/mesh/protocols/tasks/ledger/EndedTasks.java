@@ -26,7 +26,7 @@ import java.util.TreeMap;
 public final class EndedTasks {
   private static final int PAGE_BYTES = 64 * 1024;
 
-  /** The size of an id's hash with its flag. */
+  /** The size of an id's hash, plus one byte that says whether the task has completed. */
   private static final int HASH_BYTES = 2 * Long.BYTES + Byte.BYTES;
 
   /**
@@ -119,7 +119,7 @@ public final class EndedTasks {
     lastEnd = 0;
   }
 
-  /** Ends a page if it is the current one and has any record. */
+  /** Closes a page if it is the current page and is not empty. */
   void endPage(int page) {
     if (page == number && firstEnd > 0) {
       endPage();
@@ -200,7 +200,7 @@ public final class EndedTasks {
         .orElse(firstEnd > 0 && lastEnd <= time ? number + 1 : number);
   }
 
-  /** Returns the first page such that it and all later pages have at most {@code maxBytes}. */
+  /** Returns the first page to keep if the kept pages may take at most {@code maxBytes} in total. */
   public int firstPageWithin(long maxBytes) {
     long left = keptBytes();
     int first = firstKept;
@@ -212,7 +212,7 @@ public final class EndedTasks {
   }
 
   /**
-   * Returns the earliest known page that begins at most {@code maxTasks} tasks before {@code page}.
+   * Goes back from {@code page} over known pages with at most {@code maxTasks} tasks in total, and returns the earliest page reached.
    */
   public int pageBefore(int page, int maxTasks) {
     int first = Math.min(page, number);

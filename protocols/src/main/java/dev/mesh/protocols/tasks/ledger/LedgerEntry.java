@@ -41,7 +41,7 @@ public final class LedgerEntry {
 
   /** The changes that an entry can contain. Each method returns the outcome of the change. */
   public interface Changes {
-    /** Adds a task, and awards it at once if there is a {@code winner}. */
+    /** Adds a task, and awards (assigns) it at once to the worker {@code winner}, if present. */
     Verdict submit(String id, TaskContent content, Optional<WorkerId> winner);
 
     /** Awards an open task, even if another worker holds it. */
@@ -90,7 +90,7 @@ public final class LedgerEntry {
     /** Ends the current page of ended tasks if it has this number. */
     Verdict endPage(int page);
 
-    /** Pauses or resumes a kind. */
+    /** Pauses or resumes a kind of task. */
     Verdict pause(String kind, boolean paused);
 
     /** Makes all later fencing tokens higher than {@code floor}, after a restore. */

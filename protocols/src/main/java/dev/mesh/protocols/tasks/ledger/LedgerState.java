@@ -29,7 +29,7 @@ import java.util.function.UnaryOperator;
  *
  * <ul>
  *   <li>{@link #submit}: one task for each id, and no task before its predecessors;
- *   <li>{@link #award}: every award has a higher fencing token than all earlier ones;
+ *   <li>{@link #award}: every award (assignment of a task to a worker) has a higher fencing token than all earlier ones;
  *   <li>{@link #end}: a task ends at most once, and only with the result of its latest award.
  * </ul>
  *
@@ -47,7 +47,7 @@ public final class LedgerState implements LedgerEntry.Changes {
    * @param open open tasks that are new or have changed
    * @param closed ids of stored tasks that are no longer open
    * @param pages ended tasks that are not on disk
-   * @param groups the task groups that have changed, by name; empty if the group is forgotten
+   * @param groups the task groups that have changed, by name; the value is empty for a dropped group
    */
   public record Checkpoint(
       List<TaskRecord> open,
@@ -61,7 +61,7 @@ public final class LedgerState implements LedgerEntry.Changes {
    *
    * @param order the number of tasks that the ledger has accepted
    * @param token the latest fencing token
-   * @param time the latest time of an entry
+   * @param time the highest timestamp of the applied entries
    * @param firstKept the first page of ended tasks that is kept
    * @param firstKnown the first page whose ids are known
    * @param currentPage the page of ended tasks that still grows
@@ -231,7 +231,7 @@ public final class LedgerState implements LedgerEntry.Changes {
     if (open.containsKey(failed.id())) {
       return Verdict.EXISTS;
     } else if (ended.mayHaveCompleted(failed.id())) {
-      return Verdict.STALE; // it has completed since, or is forgotten
+      return Verdict.STALE; // the task has completed since, or was dropped
     }
     put(failed.reopened(order++, time));
     ended.reopened(failed.id());
@@ -326,7 +326,7 @@ public final class LedgerState implements LedgerEntry.Changes {
     return heapBytes;
   }
 
-  /** Returns the latest time of an entry, which never goes back. */
+  /** Returns the highest timestamp of the applied entries. This time never decreases. */
   public long time() {
     return time;
   }
@@ -355,8 +355,7 @@ public final class LedgerState implements LedgerEntry.Changes {
   }
 
   /**
-   * Copies a record. The bytes of the old one belong to a log entry with many tasks, which would
-   * otherwise stay in memory as long as this task is open.
+   * Copies a record. The original record shares its bytes with a log entry that has many tasks. Without the copy, that whole entry would stay in memory as long as this task is open.
    */
   private static TaskRecord copyTo(List<TaskRecord> changed, TaskRecord task) {
     TaskRecord copy = task.copy();

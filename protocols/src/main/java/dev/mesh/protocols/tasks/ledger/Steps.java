@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
  * @param until when that wait ends at the latest, in wall clock milliseconds
  */
 public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
-  /** The maximum number of steps of a task, and of its signals. */
+  /** The maximum number of steps of a task. The same maximum applies to its signals. */
   public static final int MAX = 1_000;
 
   /**
@@ -38,8 +38,8 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   /**
    * A finished step, or a signal.
    *
-   * @param name starts with {@value #SIGNAL} for a signal
-   * @param at the time at which it finished or arrived, in wall clock milliseconds
+   * @param name the name of the step; the name of a signal starts with {@value #SIGNAL}
+   * @param at the time at which the step finished or the signal arrived, in wall clock milliseconds
    * @param peer the id of the peer that has run the step; empty for a signal
    */
   public record Step(String name, long at, Bytes result, String peer) {
@@ -180,7 +180,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return mapResults(result -> result.slice(0, Math.min(bytes, result.length())));
   }
 
-  /** Returns equal steps whose bytes are not part of a larger array. */
+  /** Returns a copy that does not share its bytes with a larger array. */
   Steps copy() {
     return mapResults(result -> Bytes.wrap(result.toArray()));
   }

@@ -34,7 +34,7 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   }
 
   /**
-   * Computes a checksum without the times: a deadline that was given as a duration differs each
+   * Computes a checksum that leaves out the start time and the deadline. A deadline that was given as a duration differs each
    * time that the same task is submitted.
    */
   private static long digest(Checksum sum, TaskSpec spec, Bytes payload) {

@@ -11,17 +11,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The state of a task in the ledger. Immutable. Times are wall clock milliseconds of the ledger's
- * leaders.
+ * The state of a task in the ledger. Immutable. Times are wall clock milliseconds, read by the peer that led the ledger at the time.
  *
- * @param content without the payload once the task has ended, unless it has failed
+ * @param content the task as it was submitted. The payload is dropped when the task ends, unless the task has failed
  * @param order the number of tasks that the ledger accepted before this one. A manual retry counts
  *     as a new submission, here and in {@code submittedAt}
- * @param award the latest award; empty before the first
- * @param tries the failures and losses so far
+ * @param award the latest assignment to a worker; empty if the task was never assigned
+ * @param tries the handler failures and lost workers so far
  * @param steps the steps that its handler has finished; only open and failed tasks keep the results
  *     of their steps
- * @param end empty while the task is open
+ * @param end how the task has ended; empty while the task is open
  */
 public record TaskRecord(
     String id,
@@ -103,7 +102,7 @@ public record TaskRecord(
   /**
    * The end of a task.
    *
-   * @param output the result of a completed task, the error of a failed one as UTF-8
+   * @param output the result of a completed task, or the error of a failed task as UTF-8
    * @param startedAt the start time of the handler; 0 if it did not start, or if the task did not
    *     end with the handler's result
    */
@@ -188,7 +187,7 @@ public record TaskRecord(
         id, content.withoutPayload(), order, submittedAt, award, tries, steps.withPreviews(), end);
   }
 
-  /** Returns an equal record whose bytes are not part of a larger array. */
+  /** Returns a copy that does not share its bytes with a larger array. */
   TaskRecord copy() {
     return new TaskRecord(id, content.copy(), order, submittedAt, award, tries, steps.copy(), end);
   }
@@ -231,7 +230,7 @@ public record TaskRecord(
         : Bytes.EMPTY;
   }
 
-  /** Returns the record of a failed task that is open again, without its failures. */
+  /** Returns the record of a failed task that is open again. The count of failures is reset. */
   TaskRecord reopened(long newOrder, long now) {
     Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
     return new TaskRecord(id, content, newOrder, now, last, Tries.NONE, steps, Optional.empty());

@@ -15,8 +15,8 @@ import java.util.Optional;
  * @param notBefore the earliest start; 0 if there is none
  * @param deadline the time at which the task expires; {@link Long#MAX_VALUE} if it does not
  * @param after the tasks that must end first
- * @param limit the limit that it shares with other tasks
- * @param group the name of its group
+ * @param limit the limit that the task shares with other tasks
+ * @param group the name of the task's group
  */
 public record TaskSpec(
     Bytes requirement,
