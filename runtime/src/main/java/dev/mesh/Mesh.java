@@ -37,7 +37,8 @@ import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
  * The mesh as an application uses it: a Pekko extension. {@code Mesh.get(system)} makes the actor
- * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only the first call of {@link #get} blocks, because it opens the peer's store.
+ * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only the first call of {@link
+ * #get} blocks, because it opens the peer's store.
  *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on.
@@ -132,9 +133,9 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns a lock that is acquired under this peer's own {@link #session}. The lock is not re-entrant: each request competes
-   * with all other requests, including those from this peer. For a re-entrant lock, use a {@link
-   * Session}.
+   * Returns a lock that is acquired under this peer's own {@link #session}. The lock is not
+   * re-entrant: each request competes with all other requests, including those from this peer. For
+   * a re-entrant lock, use a {@link Session}.
    */
   @Override
   public MeshLock lock(String name) {
@@ -199,8 +200,8 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the API for spreading small values to all peers by gossip. Until this peer is a member of its mesh,
-   * it receives nothing and refuses to publish.
+   * Returns the API for spreading small values to all peers by gossip. Until this peer is a member
+   * of its mesh, it receives nothing and refuses to publish.
    */
   public MeshGossip gossip() {
     return peer.gossip();
@@ -208,9 +209,9 @@ public final class Mesh implements Extension, LockFactory {
 
   /**
    * Returns the mean, sum, count, minimum and maximum of a value over all peers, as gossip last
-   * computed them; empty before the first result. The mesh itself provides {@code load}: the number of tasks
-   * that run or wait at a peer, divided by the number that can run there at once. Applications add
-   * values with {@link MeshGossip#contribute}.
+   * computed them; empty before the first result. The mesh itself provides {@code load}: the number
+   * of tasks that run or wait at a peer, divided by the number that can run there at once.
+   * Applications add values with {@link MeshGossip#contribute}.
    */
   public Optional<Aggregate> aggregate(String name) {
     return peer.gossip().aggregate(name);
@@ -218,8 +219,9 @@ public final class Mesh implements Extension, LockFactory {
 
   /**
    * Joins a group that replicates the application's own state machine. The first call in the mesh
-   * creates the group. The mesh chooses the peers that hold replicas, so every peer must call this method at every start. The stage completes when the group answers, which requires that a majority
-   * of the chosen peers have called this method. The stage fails after {@code
+   * creates the group. The mesh chooses the peers that hold replicas, so every peer must call this
+   * method at every start. The stage completes when the group answers, which requires that a
+   * majority of the chosen peers have called this method. The stage fails after {@code
    * mesh.replication.group-timeout}.
    *
    * @param name the group's name, the same at all peers: 1 to 100 letters, digits, {@code . _ - /}
@@ -259,7 +261,8 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the log of the latest events that this peer has noticed, such as peer failures and leader changes. Listeners can subscribe to future events.
+   * Returns the log of the latest events that this peer has noticed, such as peer failures and
+   * leader changes. Listeners can subscribe to future events.
    */
   public MeshEvents events() {
     return peer.events();
@@ -297,7 +300,10 @@ public final class Mesh implements Extension, LockFactory {
         lifecycle.systemObsolete(), (why, uncertain) -> new IllegalStateException(why));
   }
 
-  /** Completes, with the cause, when this peer has failed and its process must be restarted, for example after a storage failure. */
+  /**
+   * Completes, with the cause, when this peer has failed and its process must be restarted, for
+   * example after a storage failure.
+   */
   public CompletionStage<Throwable> failed() {
     return calls.follow(lifecycle.failed(), (why, uncertain) -> new IllegalStateException(why));
   }

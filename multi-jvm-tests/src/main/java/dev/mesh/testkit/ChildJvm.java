@@ -134,7 +134,8 @@ public final class ChildJvm implements AutoCloseable {
   /**
    * Waits for the end of the JVM, and returns its exit code.
    *
-   * @throws AssertionError if the JVM still runs after {@code timeout}; the message includes the end of the log
+   * @throws AssertionError if the JVM still runs after {@code timeout}; the message includes the
+   *     end of the log
    */
   public int awaitExit(Duration timeout) {
     try {

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * Lets the JVMs of all tests share the classes that a peer loads (class-data sharing), so that they
- * start faster. When this class is first used, it runs a peer once to write the archive. If that fails, JVMs start
- * without an archive.
+ * start faster. When this class is first used, it runs a peer once to write the archive. If that
+ * fails, JVMs start without an archive.
  */
 final class ClassArchive {
   /**
@@ -29,8 +29,8 @@ final class ClassArchive {
   private ClassArchive() {}
 
   /**
-   * Returns the jars of the class path if {@code jars} is true, and otherwise its folders. Leaves out the multi-node testkit,
-   * because Pekko refuses to start with modules of different versions.
+   * Returns the jars of the class path if {@code jars} is true, and otherwise its folders. Leaves
+   * out the multi-node testkit, because Pekko refuses to start with modules of different versions.
    */
   private static String entries(boolean jars) {
     return Stream.of(ChildJvm.testClassPath().split(File.pathSeparator))

@@ -138,8 +138,8 @@ public final class MeshCluster {
   }
 
   /**
-   * Returns the Java API of a peer in this JVM. Call this method again after a fault, because the peer may have
-   * replaced its actor system.
+   * Returns the Java API of a peer in this JVM. Call this method again after a fault, because the
+   * peer may have replaced its actor system.
    */
   public Mesh mesh(int index) {
     if (peer(index) instanceof InJvmPeer local) {

@@ -25,8 +25,8 @@ public @interface MeshTest {
     PROCESSES,
 
     /**
-     * Each peer is an actor system in the test's JVM. Such a peer starts faster than a process and supports {@link
-     * MeshCluster#mesh}, but cannot be frozen.
+     * Each peer is an actor system in the test's JVM. Such a peer starts faster than a process and
+     * supports {@link MeshCluster#mesh}, but cannot be frozen.
      */
     ONE_JVM
   }

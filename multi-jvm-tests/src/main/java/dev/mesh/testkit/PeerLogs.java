@@ -6,7 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The log files of the JVMs that tests start: one folder for each test, in the build's output folder.
+ * The log files of the JVMs that tests start: one folder for each test, in the build's output
+ * folder.
  */
 public final class PeerLogs {
   private static final Path ROOT = Path.of("target", "jvm-logs");

@@ -74,7 +74,10 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
         name, log, List.of(), ClassArchive.CLASS_PATH, ClassArchive.OPTIONS, MAIN, arguments);
   }
 
-  /** Starts an application that embeds the mesh. The application's output goes to the test's log folder. */
+  /**
+   * Starts an application that embeds the mesh. The application's output goes to the test's log
+   * folder.
+   */
   public static ChildJvm startApplication(
       String test, String name, String mainClass, List<String> arguments) {
     return ChildJvm.start(

@@ -31,13 +31,16 @@ import java.util.stream.IntStream;
  * it is at {@code 127.0.3.n}, where a proxy listens. So the proxy knows both ends of each
  * connection. A cut link holds all bytes back, as TCP does while packets are lost.
  *
- * <p>Linux provides these loopback addresses by default. On a system without them, peers connect directly, and a test that
- * cuts a link is skipped.
+ * <p>Linux provides these loopback addresses by default. On a system without them, peers connect
+ * directly, and a test that cuts a link is skipped.
  */
 public final class ProxyNetwork implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  /** A peer's own address, the address of its proxy, and the ports, which are the same at both addresses. */
+  /**
+   * A peer's own address, the address of its proxy, and the ports, which are the same at both
+   * addresses.
+   */
   private record Host(String own, String proxy, int remotingPort, int linkPort, int pbftPort) {}
 
   private record Link(int from, int to) {}

@@ -94,7 +94,9 @@ public final class TestClient {
     return leaders;
   }
 
-  /** Returns whether this peer reports that the mesh would keep working if one more peer stopped. */
+  /**
+   * Returns whether this peer reports that the mesh would keep working if one more peer stopped.
+   */
   public boolean isSafeToStopOne() {
     return get("/v1/status").body().path("safeToStopOne").asBoolean();
   }
@@ -191,7 +193,9 @@ public final class TestClient {
     return get("/v1/tasks/" + id);
   }
 
-  /** Waits until all tasks of a task group have ended, and returns how many tasks have each status. */
+  /**
+   * Waits until all tasks of a task group have ended, and returns how many tasks have each status.
+   */
   public JsonNode awaitGroup(String name) {
     JsonNode group;
     do {
@@ -200,7 +204,10 @@ public final class TestClient {
     return group;
   }
 
-  /** Returns a task with its history. Retries until the request succeeds, because the task ledger may be electing a leader. */
+  /**
+   * Returns a task with its history. Retries until the request succeeds, because the task ledger
+   * may be electing a leader.
+   */
   public JsonNode awaitTask(String id) {
     return awaitAnswer("/v1/tasks/" + id);
   }

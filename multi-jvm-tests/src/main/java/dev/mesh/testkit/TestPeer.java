@@ -19,8 +19,8 @@ public interface TestPeer {
   TestClient client();
 
   /**
-   * Returns the file in which the peer records each run of a handler. The file does not exist before the
-   * first run.
+   * Returns the file in which the peer records each run of a handler. The file does not exist
+   * before the first run.
    */
   Path executionLog();
 

@@ -48,7 +48,8 @@ public final class CheckedConfig {
 
   /**
    * Refuses keys below {@code section} that no {@code reference.conf} defines, since such keys are
-   * usually misspelt. Keys that come from system properties are always accepted, because programs may define properties for other purposes.
+   * usually misspelt. Keys that come from system properties are always accepted, because programs
+   * may define properties for other purposes.
    */
   public static void refuseUnknownKeys(Config root, String section) {
     Set<String> known =
@@ -145,7 +146,9 @@ public final class CheckedConfig {
     }
   }
 
-  /** Creates the exception for an invalid value. Meant for callers that check a value themselves. */
+  /**
+   * Creates the exception for an invalid value. Meant for callers that check a value themselves.
+   */
   public ConfigException refusal(String key, Object value, String remedy) {
     return new ConfigException.Generic("%s.%s is %s: %s".formatted(section, key, value, remedy));
   }

@@ -25,9 +25,9 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * its answer arrives, when its time limit expires, or when the actor system ends. After the system
  * has ended, a new call fails at once.
  *
- * <p>The JDK's timer checks the time limits every 100 ms, because the actor system's own timers stop
- * when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands of
- * calls a second: opening a call takes a lock that few threads share, and starts no timer.
+ * <p>The JDK's timer checks the time limits every 100 ms, because the actor system's own timers
+ * stop when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands
+ * of calls a second: opening a call takes a lock that few threads share, and starts no timer.
  */
 public final class OpenCalls implements Extension {
   private static final Id ID = new Id();
@@ -64,7 +64,8 @@ public final class OpenCalls implements Extension {
   @FunctionalInterface
   public interface Unanswered {
     /**
-     * Returns the exception for the call. The exception should say whether the call's outcome is known.
+     * Returns the exception for the call. The exception should say whether the call's outcome is
+     * known.
      *
      * @param why the reason for the missing answer, worded as the beginning of a sentence
      * @param uncertain whether an attempt may have taken effect, or may still take effect
@@ -207,7 +208,8 @@ public final class OpenCalls implements Extension {
     }
 
     /**
-     * Moves the calls that have timed out to {@code late}. Returns whether any remaining call has a time limit.
+     * Moves the calls that have timed out to {@code late}. Returns whether any remaining call has a
+     * time limit.
      */
     synchronized boolean check(List<Call<?>> late) {
       boolean limited = false;
@@ -237,8 +239,9 @@ public final class OpenCalls implements Extension {
   }
 
   /**
-   * Opens a call with a time limit. Without an answer, the call fails at most 200 ms after {@code limit} has passed. If the actor system has ended, the
-   * call has already failed when this method returns.
+   * Opens a call with a time limit. Without an answer, the call fails at most 200 ms after {@code
+   * limit} has passed. If the actor system has ended, the call has already failed when this method
+   * returns.
    */
   public <C extends Call<?>> C open(C call, Duration limit) {
     open(call, (int) Math.min(limit.toMillis() / CHECK_MILLIS + 2, Integer.MAX_VALUE));

@@ -9,7 +9,8 @@ import java.util.concurrent.CompletionStage;
  * Raft and registers it with {@link ReplicatedLogExtension}. Thread-safe; no method blocks.
  *
  * <p>Stages fail only with {@link ReplicatedLogException}, which says whether the outcome is known.
- * Every stage completes eventually, because an implementation gives up after {@code mesh.replication.call-timeout}.
+ * Every stage completes eventually, because an implementation gives up after {@code
+ * mesh.replication.call-timeout}.
  */
 public interface ReplicatedLog {
 
@@ -30,7 +31,8 @@ public interface ReplicatedLog {
   }
 
   /**
-   * Returns a log index that covers every command acknowledged before this call. Pass this index to {@link #query} for a linearizable read.
+   * Returns a log index that covers every command acknowledged before this call. Pass this index to
+   * {@link #query} for a linearizable read.
    */
   CompletionStage<Long> readIndex(GroupId group);
 

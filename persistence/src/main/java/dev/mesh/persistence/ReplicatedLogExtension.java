@@ -11,9 +11,10 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The {@link ReplicatedLog} of an actor system. The runtime registers it after the Raft logs of this peer's groups have been recovered. Before that, every call fails at once with {@code UNAVAILABLE}.
- * Calls do not wait for the registration, because a persistent actor that waits during its recovery delays the recovery
- * of other actors. A Pekko extension; thread-safe.
+ * The {@link ReplicatedLog} of an actor system. The runtime registers it after the Raft logs of
+ * this peer's groups have been recovered. Before that, every call fails at once with {@code
+ * UNAVAILABLE}. Calls do not wait for the registration, because a persistent actor that waits
+ * during its recovery delays the recovery of other actors. A Pekko extension; thread-safe.
  */
 public final class ReplicatedLogExtension implements Extension {
   private static final Id ID = new Id();

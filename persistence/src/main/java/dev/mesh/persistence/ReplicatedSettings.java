@@ -39,7 +39,10 @@ public record ReplicatedSettings(int groups, int maxCommandBytes, Duration retry
     refreshInterval(application.getConfig(SECTION + ".query"));
   }
 
-  /** Reads the maximum size of a snapshot, in bytes, from the configuration of the snapshot store plugin. */
+  /**
+   * Reads the maximum size of a snapshot, in bytes, from the configuration of the snapshot store
+   * plugin.
+   */
   public static long maxSnapshotBytes(Config plugin) {
     return CheckedConfig.of(plugin, SECTION + ".snapshot-store")
         .bytes("max-snapshot", KIB, 1024L * MIB);

@@ -13,8 +13,8 @@ public final class Stages {
   private Stages() {}
 
   /**
-   * Makes one call for each item, all concurrently, and returns the results in the order of the items. If a
-   * call fails, the stage fails once all calls have ended.
+   * Makes one call for each item, all concurrently, and returns the results in the order of the
+   * items. If a call fails, the stage fails once all calls have ended.
    */
   public static <T, R> CompletionStage<List<R>> each(
       Collection<T> items, Function<T, CompletionStage<R>> call) {

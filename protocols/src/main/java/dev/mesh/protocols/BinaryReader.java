@@ -77,7 +77,8 @@ public final class BinaryReader {
   }
 
   /**
-   * Reads how many items follow. Each item takes at least one byte, so a count above the number of remaining bytes is refused. This keeps a damaged count from causing a huge allocation.
+   * Reads how many items follow. Each item takes at least one byte, so a count above the number of
+   * remaining bytes is refused. This keeps a damaged count from causing a huge allocation.
    */
   public int count() {
     int count = i32();

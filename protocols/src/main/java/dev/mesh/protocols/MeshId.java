@@ -35,7 +35,8 @@ public record MeshId(String value) {
 
   /**
    * Returns the id of a mesh that continues without the {@code forgotten} peers. Every peer
-   * computes the same id, and no two meshes get the same id, because peer ids contain random digits.
+   * computes the same id, and no two meshes get the same id, because peer ids contain random
+   * digits.
    */
   public static MeshId of(Collection<PeerId> founders, Collection<PeerId> forgotten) {
     try {

@@ -1,6 +1,9 @@
 package dev.mesh.protocols;
 
-/** Validates names and ids. The check runs for many messages, so it uses a plain loop; a regular expression would be much slower. */
+/**
+ * Validates names and ids. The check runs for many messages, so it uses a plain loop; a regular
+ * expression would be much slower.
+ */
 public final class Names {
   private Names() {}
 

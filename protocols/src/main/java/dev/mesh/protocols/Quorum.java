@@ -6,7 +6,10 @@ import java.util.Arrays;
 public final class Quorum {
   private Quorum() {}
 
-  /** Returns the smallest number that is more than half of {@code members}. There must be at least one member. */
+  /**
+   * Returns the smallest number that is more than half of {@code members}. There must be at least
+   * one member.
+   */
   public static int majority(int members) {
     if (members < 1) {
       throw new IllegalArgumentException("a quorum of " + members + " members does not exist");

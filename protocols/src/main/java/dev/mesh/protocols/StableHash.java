@@ -2,7 +2,10 @@ package dev.mesh.protocols;
 
 import java.nio.charset.StandardCharsets;
 
-/** A hash function for texts. It gives the same result at every peer and in every release. It is not cryptographic. */
+/**
+ * A hash function for texts. It gives the same result at every peer and in every release. It is not
+ * cryptographic.
+ */
 public final class StableHash {
   private static final long OFFSET_BASIS = 0xcbf29ce484222325L;
   private static final long PRIME = 0x100000001b3L;

@@ -73,7 +73,10 @@ public record Backups(
                     .thenApply(files -> new Manifest(id, directory.slicedGroups(), plan, files)));
   }
 
-  /** Reads the commit index of a group, and chooses the peer to copy the group from. Adds that peer to {@code sources}. */
+  /**
+   * Reads the commit index of a group, and chooses the peer to copy the group from. Adds that peer
+   * to {@code sources}.
+   */
   private CompletionStage<Manifest.Group> plan(GroupOverview group, Set<PeerId> sources) {
     PeerId source = chooseSource(group, sources);
     sources.add(source);

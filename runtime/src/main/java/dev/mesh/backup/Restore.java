@@ -27,9 +27,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Turns a backup into the data folder of a single peer that founds a new mesh. The peer and the mesh get new
- * ids. So the old peers cannot join, and the folder cannot be mistaken for an outdated copy of an
- * old peer's folder.
+ * Turns a backup into the data folder of a single peer that founds a new mesh. The peer and the
+ * mesh get new ids. So the old peers cannot join, and the folder cannot be mistaken for an outdated
+ * copy of an old peer's folder.
  */
 public final class Restore {
   private Restore() {}
@@ -73,7 +73,9 @@ public final class Restore {
 
   /**
    * Returns the commands that raise the fencing tokens of tasks and locks above all tokens of the
-   * old mesh. The old mesh may have issued more tokens after the backup, so new tokens start at the current time in microseconds. This value is high enough, because no mesh issues a million tokens a second.
+   * old mesh. The old mesh may have issued more tokens after the backup, so new tokens start at the
+   * current time in microseconds. This value is high enough, because no mesh issues a million
+   * tokens a second.
    */
   private static Map<GroupId, Bytes> tokenRaises(Directory directory) {
     long nowMillis = System.currentTimeMillis();

@@ -30,14 +30,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The peer process started by {@code mesh bench raft}, {@code tasks} and {@code locks}. It runs like {@code mesh up},
- * and serves the benchmark's client with a {@link BenchServer}, as an embedding application would.
+ * The peer process started by {@code mesh bench raft}, {@code tasks} and {@code locks}. It runs
+ * like {@code mesh up}, and serves the benchmark's client with a {@link BenchServer}, as an
+ * embedding application would.
  */
 @Command(name = "peer", hidden = true, description = "A peer for mesh bench.")
 final class BenchPeerCommand extends UpCommand {
   private static final String GROUP = BenchCounter.GROUP;
 
-  @Option(names = "--protocol", description = "Consensus protocol that replicates the benchmark's counter.")
+  @Option(
+      names = "--protocol",
+      description = "Consensus protocol that replicates the benchmark's counter.")
   private Consensus protocol = Consensus.RAFT;
 
   @Option(
@@ -50,7 +53,8 @@ final class BenchPeerCommand extends UpCommand {
   @Option(
       names = "--task-steps",
       paramLabel = "N",
-      description = "For each request, run a task with N durable steps instead of incrementing the counter.")
+      description =
+          "For each request, run a task with N durable steps instead of incrementing the counter.")
   private Integer taskSteps;
 
   private enum LockUse {
@@ -60,7 +64,8 @@ final class BenchPeerCommand extends UpCommand {
 
   @Option(
       names = "--locks",
-      description = "For each request, acquire and release a lock. SEPARATE: each session has its own lock. CONTENDED: all sessions use the same lock.")
+      description =
+          "For each request, acquire and release a lock. SEPARATE: each session has its own lock. CONTENDED: all sessions use the same lock.")
   private LockUse locks;
 
   @Option(

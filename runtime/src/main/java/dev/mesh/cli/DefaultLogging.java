@@ -12,9 +12,10 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import org.slf4j.Logger;
 
 /**
- * The default logging configuration of peers started from the command line. It writes the mesh's messages and the libraries' warnings to standard error. With {@code MESH_LOG_FORMAT=json} in the environment, each line is a JSON object.
- * Client commands log nothing. Users may replace this configuration with their own file, like
- * {@code config/logback.xml}.
+ * The default logging configuration of peers started from the command line. It writes the mesh's
+ * messages and the libraries' warnings to standard error. With {@code MESH_LOG_FORMAT=json} in the
+ * environment, each line is a JSON object. Client commands log nothing. Users may replace this
+ * configuration with their own file, like {@code config/logback.xml}.
  *
  * <p>Logback loads this class through ServiceLoader, even in applications that embed a peer. In
  * such applications, the class does nothing. The configuration is in Java, because Logback loads

@@ -106,7 +106,8 @@ final class KvCommand implements Runnable {
       @Parameters(paramLabel = "KEY", description = KEY) String key,
       @Parameters(
               paramLabel = "EXPECTED",
-              description = "The expected version, as printed by 'get --json' or by a write. 'absent' means that the key must not exist.")
+              description =
+                  "The expected version, as printed by 'get --json' or by a write. 'absent' means that the key must not exist.")
           String expected,
       @Parameters(paramLabel = "VALUE", description = VALUE) String value) {
     Map<String, String> condition =

@@ -9,7 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code mesh kv watch}: prints current entries and then each change. Ends when no peer answers any more. */
+/**
+ * {@code mesh kv watch}: prints current entries and then each change. Ends when no peer answers any
+ * more.
+ */
 @Command(
     name = "watch",
     mixinStandardHelpOptions = true,

@@ -38,7 +38,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The top-level command {@code mesh}. It lists the subcommands and turns their failures into exit codes.
+ * The top-level command {@code mesh}. It lists the subcommands and turns their failures into exit
+ * codes.
  *
  * <p>To add a command, write a class with picocli's {@code @Command} and list it in {@link
  * #COMMANDS}. A command that sends requests to a peer has a {@code @Mixin} {@link
@@ -120,7 +121,8 @@ public final class Main implements Runnable {
   }
 
   /**
-   * Returns the subcommands that picocli needs in order to parse {@code args}, usually just one. Loading all subcommands would take longer than running a typical command.
+   * Returns the subcommands that picocli needs in order to parse {@code args}, usually just one.
+   * Loading all subcommands would take longer than running a typical command.
    */
   private static List<Class<?>> commandsFor(String... args) {
     return COMMANDS.stream()

@@ -32,11 +32,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "mcp",
     mixinStandardHelpOptions = true,
-    description = "Serve an AI agent on standard input and output, using the Model Context Protocol.")
+    description =
+        "Serve an AI agent on standard input and output, using the Model Context Protocol.")
 final class McpCommand implements Callable<Integer> {
   /**
-   * The maximum number of requests in flight. At this limit, the command stops reading standard input until a request is
-   * answered.
+   * The maximum number of requests in flight. At this limit, the command stops reading standard
+   * input until a request is answered.
    */
   private static final int MAX_REQUESTS = 64;
 
@@ -122,7 +123,10 @@ final class McpCommand implements Callable<Integer> {
     return agent == null ? query : query + "&agent=" + Urls.encode(agent);
   }
 
-  /** Returns the peer's answer, or an error response if no peer answers. A notification gets no answer. */
+  /**
+   * Returns the peer's answer, or an error response if no peer answers. A notification gets no
+   * answer.
+   */
   private static Optional<String> forward(MeshClient client, String query, String message) {
     if (message.isBlank()) {
       return Optional.empty();

@@ -18,7 +18,9 @@ public final class DecisionException extends RuntimeException {
     TOO_LARGE(413),
     /** Too many decisions or calls are open; try again later. */
     TOO_MUCH(429),
-    /** No answer came in time. It is safe to repeat a vote, and to repeat a proposal that has an id. */
+    /**
+     * No answer came in time. It is safe to repeat a vote, and to repeat a proposal that has an id.
+     */
     UNAVAILABLE(503);
 
     private final int httpStatus;

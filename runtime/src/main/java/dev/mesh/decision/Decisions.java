@@ -10,13 +10,14 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Lets peers or named agents decide by vote. Each voter has one vote, which cannot be changed. A decision ends as soon as the remaining votes cannot affect its outcome. The outcome is final. Stages fail with {@link
- * DecisionException}. Thread-safe; nothing here blocks.
+ * Lets peers or named agents decide by vote. Each voter has one vote, which cannot be changed. A
+ * decision ends as soon as the remaining votes cannot affect its outcome. The outcome is final.
+ * Stages fail with {@link DecisionException}. Thread-safe; nothing here blocks.
  */
 public interface Decisions {
   /**
-   * A built-in proposal type. If such a proposal is approved, the mesh assigns a waiting task to a peer. The proposal's body is {@code {"task":
-   * ID, "peer": ID}}.
+   * A built-in proposal type. If such a proposal is approved, the mesh assigns a waiting task to a
+   * peer. The proposal's body is {@code {"task": ID, "peer": ID}}.
    */
   String TASK_ASSIGNMENT = "task_assignment";
 
@@ -40,19 +41,25 @@ public interface Decisions {
   CompletionStage<List<Decision>> list();
 
   /**
-   * Streams all decisions that the mesh keeps, and then each decision that is new or has changed. A slow reader
-   * gets only the latest state of a decision. Voters learn of proposals in this way.
+   * Streams all decisions that the mesh keeps, and then each decision that is new or has changed. A
+   * slow reader gets only the latest state of a decision. Voters learn of proposals in this way.
    */
   Source<Decision, NotUsed> watch();
 
   /** Checks proposals before they are put to the vote. */
   @FunctionalInterface
   interface Validator {
-    /** Returns why a motion (a proposal with its defaults filled in) is refused; empty if it may be voted on. Must not block. */
+    /**
+     * Returns why a motion (a proposal with its defaults filled in) is refused; empty if it may be
+     * voted on. Must not block.
+     */
     Optional<String> objection(Motion motion);
   }
 
-  /** Sets the validator for a proposal type. The validator checks only the proposals that are made at this peer. */
+  /**
+   * Sets the validator for a proposal type. The validator checks only the proposals that are made
+   * at this peer.
+   */
   void validate(String type, Validator validator);
 
   /** Acts on approved decisions. */

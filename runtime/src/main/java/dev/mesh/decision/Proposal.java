@@ -12,13 +12,15 @@ import java.util.Set;
  * A question for voters. Immutable: each method returns a changed copy, or throws a {@link
  * DecisionException} for an invalid value.
  *
- * @param id the decision's id, which makes it safe to repeat the proposal; if empty, the mesh chooses an id. Must be empty
- *     for gossip and pBFT
+ * @param id the decision's id, which makes it safe to repeat the proposal; if empty, the mesh
+ *     chooses an id. Must be empty for gossip and pBFT
  * @param type a name that selects the proposal's validator and, after approval, its handler
  * @param body any text, usually JSON
- * @param voters the ids of peers or the names of agents; if empty, all registered peers vote (with pBFT, all replicas)
+ * @param voters the ids of peers or the names of agents; if empty, all registered peers vote (with
+ *     pBFT, all replicas)
  * @param threshold the share of the voters that must approve
- * @param deadline the time at which voting ends; if empty, voting lasts for {@link #DEFAULT_DURATION}
+ * @param deadline the time at which voting ends; if empty, voting lasts for {@link
+ *     #DEFAULT_DURATION}
  */
 public record Proposal(
     Optional<String> id,
@@ -102,7 +104,10 @@ public record Proposal(
     }
   }
 
-  /** Checks an id, a type or a voter's name. Returns {@code name} if it is valid, and throws otherwise. */
+  /**
+   * Checks an id, a type or a voter's name. Returns {@code name} if it is valid, and throws
+   * otherwise.
+   */
   public static String checkName(String what, String name) {
     if (!Names.isValid(name, MAX_NAME, "._-")) {
       throw DecisionException.invalid(

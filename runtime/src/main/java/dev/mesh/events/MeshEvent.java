@@ -50,7 +50,8 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
    * A peer has failed.
    *
    * @param by the peer that declared the failure
-   * @param confirmedBy the quorum that confirmed the failure; empty unless this peer declared the failure
+   * @param confirmedBy the quorum that confirmed the failure; empty unless this peer declared the
+   *     failure
    */
   public record PeerFailed(PeerId peer, PeerId by, Set<PeerId> confirmedBy) implements What {
     public PeerFailed {

@@ -23,7 +23,10 @@ public final class MeshEvents {
 
   private static final Logger LOG = LoggerFactory.getLogger(MeshEvents.class);
 
-  /** The first id is the start time in milliseconds multiplied by this factor, so that a later process has greater ids. */
+  /**
+   * The first id is the start time in milliseconds multiplied by this factor, so that a later
+   * process has greater ids.
+   */
   private static final int IDS_PER_MILLI = 1000;
 
   private final int kept;

@@ -8,8 +8,8 @@ import java.time.Instant;
  * A protocol violation: something that a correct peer would not have done.
  *
  * @param accused the id of a peer, or its name in the trust list
- * @param proof depending on the kind: the two signed votes, the beginning of the forged message, or the beginning of the
- *     wrong result
+ * @param proof depending on the kind: the two signed votes, the beginning of the forged message, or
+ *     the beginning of the wrong result
  */
 public record Offence(Kind kind, PeerId accused, String detail, Bytes proof) {
   /** The maximum size of a proof, because gossip carries only small values. */

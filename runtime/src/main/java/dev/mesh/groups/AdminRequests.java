@@ -21,7 +21,10 @@ final class AdminRequests {
   private final Raft raft;
   private final Map<Long, ActorRef<GroupCall.AdminReply>> pending = new HashMap<>();
 
-  /** The id of the latest request. These ids count down, so that they never collide with the ids of clients' commands and reads, which count up. */
+  /**
+   * The id of the latest request. These ids count down, so that they never collide with the ids of
+   * clients' commands and reads, which count up.
+   */
   private long lastId;
 
   AdminRequests(PeerId self, Raft raft) {

@@ -13,7 +13,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Applies committed entries to the state machine, in order and no faster than the machine can write
- * them. The core's log holds the waiting entries as well, so the queue costs only one reference for each entry. Used by the {@link RaftReplica} alone.
+ * them. The core's log holds the waiting entries as well, so the queue costs only one reference for
+ * each entry. Used by the {@link RaftReplica} alone.
  */
 final class Applier {
   private final StateMachine machine;
@@ -47,7 +48,10 @@ final class Applier {
     return drain();
   }
 
-  /** Continues to apply entries after backpressure has ended. Returns the same as {@link #apply(List)}. */
+  /**
+   * Continues to apply entries after backpressure has ended. Returns the same as {@link
+   * #apply(List)}.
+   */
   long resume() {
     paused = false;
     return drain();

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * Handles the short heartbeats of all groups of this peer together, because an idle peer does
  * little else. (A short heartbeat is the minimal form that a leader sends to an up-to-date
  * follower.) These heartbeats bypass the replicas' mailboxes. All heartbeats to another peer travel
- * in one frame. Answers to heartbeats are delayed until this peer sends its next heartbeats, and travel in the same frame.
- * Used only on the event loop.
+ * in one frame. Answers to heartbeats are delayed until this peer sends its next heartbeats, and
+ * travel in the same frame. Used only on the event loop.
  */
 final class CoalescedHeartbeats {
   private final EventLoop loop;

@@ -180,8 +180,8 @@ final class EffectExecutor {
   }
 
   /**
-   * Returns the mark (index, term and membership) of a snapshot at {@code index}. Empty if the log is compacted beyond that
-   * index: a follower could not catch up from such a snapshot.
+   * Returns the mark (index, term and membership) of a snapshot at {@code index}. Empty if the log
+   * is compacted beyond that index: a follower could not catch up from such a snapshot.
    */
   private Optional<SnapshotMark> markAt(long index) {
     return index < raft.firstIndex() - 1 ? Optional.empty() : Optional.of(raft.markAt(index));

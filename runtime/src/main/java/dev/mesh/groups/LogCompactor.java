@@ -12,7 +12,8 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>Nothing happens while the log is below {@code log-bytes-in-heap}.
- *   <li>Above this size, the log is compacted. An entry is kept if the state machine has not stored it yet, or if a follower still needs it.
+ *   <li>Above this size, the log is compacted. An entry is kept if the state machine has not stored
+ *       it yet, or if a follower still needs it.
  *   <li>Above twice this size, slow followers are ignored: they get a snapshot.
  * </ul>
  */

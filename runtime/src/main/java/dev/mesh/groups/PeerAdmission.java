@@ -10,8 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which peers' replicas may take part in Raft. A peer could contradict its earlier votes and acknowledgements if it runs on an old copy of its data folder, or if another peer has replaced it ({@link Directory#objection}). Such a peer sends no Raft messages, and other
- * peers refuse its streams. Thread-safe.
+ * Decides which peers' replicas may take part in Raft. A peer could contradict its earlier votes
+ * and acknowledgements if it runs on an old copy of its data folder, or if another peer has
+ * replaced it ({@link Directory#objection}). Such a peer sends no Raft messages, and other peers
+ * refuse its streams. Thread-safe.
  *
  * <p>Whenever another peer opens a stream, this peer checks the sender against the latest known
  * directory. After a start, this peer uses the directory on its disk, so the rule holds before any

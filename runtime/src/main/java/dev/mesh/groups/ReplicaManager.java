@@ -46,8 +46,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>If this peer becomes a member of a group, an empty replica starts.
- *   <li>If this peer is no longer a member of a group, its replica is stopped and erased. The replica must first confirm the removal ({@link ConfirmRemoval}), because the directory may be older
- *       than the group's log.
+ *   <li>If this peer is no longer a member of a group, its replica is stopped and erased. The
+ *       replica must first confirm the removal ({@link ConfirmRemoval}), because the directory may
+ *       be older than the group's log.
  *   <li>Every group of the mesh has a router here ({@link GroupRouters}).
  * </ul>
  *
@@ -148,7 +149,10 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   private long replicasStarted;
   private Directory directory;
 
-  /** Creates the manager. The manager blocks on disk I/O, so give it the dispatcher {@link #dispatcher}. */
+  /**
+   * Creates the manager. The manager blocks on disk I/O, so give it the dispatcher {@link
+   * #dispatcher}.
+   */
   public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(context -> new ReplicaManager(context, environment));
   }

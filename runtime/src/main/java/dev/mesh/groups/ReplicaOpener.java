@@ -106,7 +106,9 @@ final class ReplicaOpener {
   }
 
   /**
-   * Returns the last entry that the machine has applied, with its term and membership. The term and membership come from the log. If the machine has applied nothing since the last installed snapshot, they come from that snapshot.
+   * Returns the last entry that the machine has applied, with its term and membership. The term and
+   * membership come from the log. If the machine has applied nothing since the last installed
+   * snapshot, they come from that snapshot.
    */
   static SnapshotMark appliedMark(StateMachine machine, Recovery recovery) {
     long index = machine.appliedIndex();

@@ -55,7 +55,8 @@ public final class ReplicaProxy {
   }
 
   /**
-   * Refuses a call, so that the caller asks another replica. Two kinds of call get no answer: queries, and requests for a replica's status.
+   * Refuses a call, so that the caller asks another replica. Two kinds of call get no answer:
+   * queries, and requests for a replica's status.
    */
   static void refuse(GroupCall call) {
     Optional<PeerId> unknownLeader = Optional.empty();

@@ -15,8 +15,8 @@ import java.util.function.LongFunction;
 
 /**
  * Reads chunks of this replica's snapshots for followers, and stages the chunks that a leader
- * sends. At most one snapshot is open for each follower, and at most one snapshot is staged. Used by the {@link
- * RaftReplica} alone.
+ * sends. At most one snapshot is open for each follower, and at most one snapshot is staged. Used
+ * by the {@link RaftReplica} alone.
  */
 final class SnapshotTransfers {
   /** A snapshot that is open for a follower. */
@@ -34,7 +34,8 @@ final class SnapshotTransfers {
    * @param markAt returns the mark of a snapshot at an index that the machine has applied; empty if
    *     a follower could not use this snapshot
    * @param core takes inputs for the core, from any thread
-   * @param onFailure called on any thread when a write has failed; the state machine is then unusable
+   * @param onFailure called on any thread when a write has failed; the state machine is then
+   *     unusable
    */
   SnapshotTransfers(
       StateMachine machine,

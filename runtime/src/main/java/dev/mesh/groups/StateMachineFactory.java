@@ -17,17 +17,24 @@ public interface StateMachineFactory {
     return true;
   }
 
-  /** Sets the listener to call when a state machine is registered under a new name. The listener must not block. */
+  /**
+   * Sets the listener to call when a state machine is registered under a new name. The listener
+   * must not block.
+   */
   default void onRegistered(Runnable listener) {}
 
   /**
    * Opens the machine with the state that is stored. Reads the disk.
    *
-   * @param name the group's name; empty for group 0 and for the groups that hold the slices (the partitions of the journal)
+   * @param name the group's name; empty for group 0 and for the groups that hold the slices (the
+   *     partitions of the journal)
    */
   StateMachine open(GroupId group, String name);
 
-  /** Returns the service that runs while the replica is the leader; empty if the group has no such service. */
+  /**
+   * Returns the service that runs while the replica is the leader; empty if the group has no such
+   * service.
+   */
   default Optional<LeaderService> leaderService(String name, StateMachine machine) {
     return Optional.empty();
   }

@@ -24,7 +24,8 @@ public final class StatusCollector {
   public static final int MAX_GROUPS = 200;
 
   /**
-   * How long to wait for a replica. Shorter than the asking peer's time-out, so that the other statuses arrive in time even if one replica does not answer.
+   * How long to wait for a replica. Shorter than the asking peer's time-out, so that the other
+   * statuses arrive in time even if one replica does not answer.
    */
   private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(1);
 

@@ -129,7 +129,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
       getContext()
           .pipeToSelf(
               parts.admin().reconfigure(parts.group(), withoutSelf),
-              (index, failure) -> Tick.CHECK); // the next check shows if the removal worked
+              (index, failure) -> failure == null ? Tick.CHECK : new Checked(Optional.empty()));
     } else {
       checkLater();
     }

@@ -31,8 +31,10 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * The route {@code /v1/events}: sends the events that this peer has recorded as server-sent events.
- * The stream begins after the event named by {@code ?after=ID} or {@code Last-Event-ID}; by default, it begins with the oldest stored event. The route then sends new events as they happen, unless {@code follow=false}. An event {@code missed} says
- * how many events were dropped before they could be sent.
+ * The stream begins after the event named by {@code ?after=ID} or {@code Last-Event-ID}; by
+ * default, it begins with the oldest stored event. The route then sends new events as they happen,
+ * unless {@code follow=false}. An event {@code missed} says how many events were dropped before
+ * they could be sent.
  */
 final class EventRoutes extends AllDirectives {
   private final MeshEvents events;

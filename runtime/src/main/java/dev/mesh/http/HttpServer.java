@@ -46,7 +46,8 @@ public final class HttpServer {
   private static final Duration RESPONSE_GRACE = Duration.ofMillis(1_600);
 
   /**
-   * How long {@link #stop} waits for the last bytes to be written to the sockets. If an endless response such as a watch is open, the wait takes this full time.
+   * How long {@link #stop} waits for the last bytes to be written to the sockets. If an endless
+   * response such as a watch is open, the wait takes this full time.
    */
   private static final Duration FLUSH_GRACE = Duration.ofMillis(500);
 
@@ -115,7 +116,10 @@ public final class HttpServer {
         .formatted(settings.keys().isPresent() ? "https" : "http", host, address().getPort());
   }
 
-  /** Returns the address that the server listens on, with the actual port if the configured port is 0. */
+  /**
+   * Returns the address that the server listens on, with the actual port if the configured port is
+   * 0.
+   */
   public InetSocketAddress address() {
     return binding.localAddress();
   }
@@ -160,7 +164,8 @@ public final class HttpServer {
   }
 
   /**
-   * Returns a handler for {@code route}. If the server stops before the route has answered, the handler answers with {@link #interrupted}.
+   * Returns a handler for {@code route}. If the server stops before the route has answered, the
+   * handler answers with {@link #interrupted}.
    */
   private static Function<HttpRequest, CompletionStage<HttpResponse>> handler(
       Route route, ActorSystem system) {

@@ -23,9 +23,9 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live status page ({@link
- * PageRoutes}). The route reads each path about once a second with the caller's rights, and sends
- * the answer as the server-sent event {@code NAME} whenever the answer has changed.
+ * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live status page
+ * ({@link PageRoutes}). The route reads each path about once a second with the caller's rights, and
+ * sends the answer as the server-sent event {@code NAME} whenever the answer has changed.
  */
 final class LiveRoutes extends AllDirectives {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");

@@ -10,7 +10,8 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * The namespace and key in a request's path. A key may be any UTF-8 text, including slashes and {@code ..}. Pekko HTTP would normalize such a path, so this class reads the raw path.
+ * The namespace and key in a request's path. A key may be any UTF-8 text, including slashes and
+ * {@code ..}. Pekko HTTP would normalize such a path, so this class reads the raw path.
  *
  * @param key the key; empty if the request is about the whole namespace
  */

@@ -36,8 +36,9 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes below {@code /v1/memory}. {@code /{namespace}} lists entries, watches them, commits
- * transactions, and reports the usage. {@code /{namespace}/{key}} reads and writes one value; the HTTP body holds the value's bytes. The {@code ETag} is the version of the value. The headers {@code If-Match}
- * and {@code If-None-Match} make a write conditional.
+ * transactions, and reports the usage. {@code /{namespace}/{key}} reads and writes one value; the
+ * HTTP body holds the value's bytes. The {@code ETag} is the version of the value. The headers
+ * {@code If-Match} and {@code If-None-Match} make a write conditional.
  */
 final class MemoryRoutes extends AllDirectives {
 

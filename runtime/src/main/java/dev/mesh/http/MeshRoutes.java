@@ -36,7 +36,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   <li>{@code /v1/tokens}: {@link TokenRoutes}
  *   <li>{@code /v1/backups}: {@link BackupRoutes}
  *   <li>{@code /mcp}: {@link McpRoute}
- *   <li>{@code /}: {@link PageRoutes}, whose page gets its data from {@code /v1/live}: {@link LiveRoutes}
+ *   <li>{@code /}: {@link PageRoutes}, whose page gets its data from {@code /v1/live}: {@link
+ *       LiveRoutes}
  * </ul>
  *
  * <p>To add a route, write it in the class of its group, or write a new class and list it in {@link

@@ -9,13 +9,16 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the web page that shows the live status of the mesh. Its files are in the resource folder {@code mesh-page}. The files contain no
- * mesh data, so they are served without a token.
+ * Serves the web page that shows the live status of the mesh. Its files are in the resource folder
+ * {@code mesh-page}. The files contain no mesh data, so they are served without a token.
  */
 final class PageRoutes extends AllDirectives {
   private static final Pattern FILE = Pattern.compile("[a-z]+\\.(?:js|css|svg)");
 
-  /** These headers forbid content from other origins, inline scripts, and embedding the page in a frame. */
+  /**
+   * These headers forbid content from other origins, inline scripts, and embedding the page in a
+   * frame.
+   */
   private static final List<HttpHeader> HEADERS =
       List.of(
           RawHeader.create(

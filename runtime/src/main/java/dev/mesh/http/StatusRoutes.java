@@ -26,7 +26,8 @@ final class StatusRoutes extends AllDirectives {
   }
 
   /**
-   * Returns the route for probes and load balancers. The route needs no token, so it reveals only whether this peer accepts work.
+   * Returns the route for probes and load balancers. The route needs no token, so it reveals only
+   * whether this peer accepts work.
    */
   Route ready() {
     return get(

@@ -128,7 +128,8 @@ final class TaskRoutes extends AllDirectives {
   }
 
   /**
-   * Copies the request's {@code traceparent} header to the task, unless the task already has a trace parent. Ignores an invalid header, as W3C Trace Context requires.
+   * Copies the request's {@code traceparent} header to the task, unless the task already has a
+   * trace parent. Ignores an invalid header, as W3C Trace Context requires.
    */
   private static Task traced(Task task, HttpRequest request) {
     return task.relations()

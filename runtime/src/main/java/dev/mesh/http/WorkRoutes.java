@@ -24,7 +24,9 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes for external workers, written in any language. A worker claims (leases) tasks with {@code POST /v1/work}, and reports on each task with {@code /v1/tasks/{id}/progress} and {@code /result}.
+ * The routes for external workers, written in any language. A worker claims (leases) tasks with
+ * {@code POST /v1/work}, and reports on each task with {@code /v1/tasks/{id}/progress} and {@code
+ * /result}.
  */
 final class WorkRoutes extends AllDirectives {
   private static final Set<String> CLAIM_FIELDS =

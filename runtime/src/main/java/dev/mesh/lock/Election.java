@@ -6,9 +6,9 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Chooses one leader among candidates, in the order in which they called {@link #campaign}. A candidate's name is
- * the owner name of its session. That name is the peer's id, unless the application has opened the
- * session. Stages fail with {@link LockException}. Thread-safe.
+ * Chooses one leader among candidates, in the order in which they called {@link #campaign}. A
+ * candidate's name is the owner name of its session. That name is the peer's id, unless the
+ * application has opened the session. Stages fail with {@link LockException}. Thread-safe.
  */
 public interface Election {
   /**
@@ -27,6 +27,9 @@ public interface Election {
   /** Returns the present leader, by a linearizable read; empty if there is no candidate. */
   CompletionStage<Optional<Leader>> leader();
 
-  /** Streams the current leader and then each change. A slow reader may miss a leader that led only briefly. */
+  /**
+   * Streams the current leader and then each change. A slow reader may miss a leader that led only
+   * briefly.
+   */
   Source<Optional<Leader>, NotUsed> watch();
 }

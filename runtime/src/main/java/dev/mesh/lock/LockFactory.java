@@ -9,7 +9,8 @@ public interface LockFactory {
   MeshLock lock(String name);
 
   /**
-   * Returns the shared (read) mode of the lock with this name. Many clients can hold the lock in this mode, but not while a client holds it exclusively through {@link #lock}.
+   * Returns the shared (read) mode of the lock with this name. Many clients can hold the lock in
+   * this mode, but not while a client holds it exclusively through {@link #lock}.
    */
   MeshLock sharedLock(String name);
 

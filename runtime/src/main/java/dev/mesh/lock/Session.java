@@ -17,7 +17,10 @@ public interface Session extends LockFactory, AutoCloseable {
   /** Calls {@code action} once when the session has ended, for whatever reason. */
   void onEnded(Runnable action);
 
-  /** Ends the session. Returns at once; the mesh is informed as soon as this peer reaches a majority. */
+  /**
+   * Ends the session. Returns at once; the mesh is informed as soon as this peer reaches a
+   * majority.
+   */
   @Override
   void close();
 }

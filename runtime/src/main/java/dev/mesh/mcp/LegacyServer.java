@@ -16,7 +16,8 @@ import java.util.Set;
 import reactor.core.publisher.Mono;
 
 /**
- * The MCP SDK's server for protocol revisions before 2026-07-28. In those revisions, a client begins with an {@code initialize} request.
+ * The MCP SDK's server for protocol revisions before 2026-07-28. In those revisions, a client
+ * begins with an {@code initialize} request.
  */
 final class LegacyServer implements McpStatelessServerTransport {
   private final List<String> toolNames = new ArrayList<>();

@@ -23,7 +23,9 @@ public final class McpRoute extends AllDirectives {
   private final MeshApi mesh;
   private final BodyReader bodies;
 
-  /** The endpoints, keyed by whether they offer all tools (true) or only the default tools (false). */
+  /**
+   * The endpoints, keyed by whether they offer all tools (true) or only the default tools (false).
+   */
   private final Map<Boolean, CompletionStage<Endpoint>> endpoints = new ConcurrentHashMap<>();
 
   public McpRoute(MeshApi mesh, BodyReader bodies) {

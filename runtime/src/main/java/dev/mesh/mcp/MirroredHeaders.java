@@ -4,7 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The HTTP headers that repeat parts of a request's body, so that proxies need not parse the body. MCP requires these headers since revision 2026-07-28. */
+/**
+ * The HTTP headers that repeat parts of a request's body, so that proxies need not parse the body.
+ * MCP requires these headers since revision 2026-07-28.
+ */
 public final class MirroredHeaders {
   static final String VERSION = "MCP-Protocol-Version";
 

@@ -15,9 +15,14 @@ import io.modelcontextprotocol.modern.server.feature.ToolsPage;
 import java.util.List;
 import reactor.core.publisher.Mono;
 
-/** The MCP SDK's server for protocol revision 2026-07-28, in which each request is self-contained. */
+/**
+ * The MCP SDK's server for protocol revision 2026-07-28, in which each request is self-contained.
+ */
 final class ModernServer implements McpAsyncToolRepository {
-  /** How long clients may cache the list of tools. The list changes only with a new release of the mesh. */
+  /**
+   * How long clients may cache the list of tools. The list changes only with a new release of the
+   * mesh.
+   */
   private static final long LIST_TTL_MILLIS = 300_000;
 
   private final Tools tools;

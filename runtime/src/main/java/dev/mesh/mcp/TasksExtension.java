@@ -25,9 +25,9 @@ import java.util.concurrent.CompletionStage;
 import reactor.core.publisher.Mono;
 
 /**
- * The Tasks extension of MCP. If {@code task_submit} times out while waiting for the task to end, a client with this
- * extension gets a handle that it can poll. The handle is the id of the mesh's task, so it works at
- * every peer and after restarts.
+ * The Tasks extension of MCP. If {@code task_submit} times out while waiting for the task to end, a
+ * client with this extension gets a handle that it can poll. The handle is the id of the mesh's
+ * task, so it works at every peer and after restarts.
  */
 final class TasksExtension implements McpFeature {
   private static final String ID = "io.modelcontextprotocol/tasks";
@@ -64,7 +64,10 @@ final class TasksExtension implements McpFeature {
     this.mesh = mesh;
   }
 
-  /** Returns a task handle to send instead of the tool's result, if {@code task_submit} timed out while waiting and the client supports this extension. */
+  /**
+   * Returns a task handle to send instead of the tool's result, if {@code task_submit} timed out
+   * while waiting and the client supports this extension.
+   */
   static Optional<McpSchema.CallToolOutcome> handleFor(
       McpRequestContext context, McpSchema.CallToolRequest request, ObjectNode result) {
     boolean hasWaited =

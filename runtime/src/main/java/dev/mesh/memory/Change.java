@@ -6,7 +6,8 @@ import java.util.Optional;
  * A change of a key, or a marker from the watch itself.
  *
  * @param key the changed key; empty for {@link Kind#RESTART} and {@link Kind#READY}
- * @param revision a number that grows with each change; a new watch can resume after this revision. Empty while the watch lists the existing entries
+ * @param revision a number that grows with each change; a new watch can resume after this revision.
+ *     Empty while the watch lists the existing entries
  * @param entry the new value; only for {@link Kind#PUT}
  */
 public record Change(Kind kind, String key, Optional<Long> revision, Optional<KeyValue> entry) {

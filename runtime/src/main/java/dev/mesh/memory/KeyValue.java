@@ -11,7 +11,8 @@ import java.util.Optional;
  *
  * @param version 1 or more; grows with every write of the key
  * @param expires when the value will be removed; empty if it has no time to live
- * @param session the session that the value is bound to, if any; the value is removed when that session ends
+ * @param session the session that the value is bound to, if any; the value is removed when that
+ *     session ends
  */
 public record KeyValue(
     Bytes value, long version, Optional<Instant> expires, Optional<String> session) {

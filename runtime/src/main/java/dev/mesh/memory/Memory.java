@@ -47,7 +47,8 @@ public interface Memory {
 
   /**
    * Puts a value if the key has the version {@code expected}, and returns the new version. {@link
-   * #ABSENT} means that the key must not exist. Fails with {@link MismatchException} if the version does not match.
+   * #ABSENT} means that the key must not exist. Fails with {@link MismatchException} if the version
+   * does not match.
    */
   default CompletionStage<Long> compareAndSet(String key, long expected, byte[] value) {
     return write(key, value, WriteOptions.ifVersion(expected));
@@ -59,7 +60,8 @@ public interface Memory {
   /**
    * Makes all writes of a transaction at once, and returns the version of each new value by its
    * key. If a comparison does not hold, nothing changes, and the stage fails with {@link
-   * MismatchException}. The size limit for all keys and values together is about the same as the limit for a single value.
+   * MismatchException}. The size limit for all keys and values together is about the same as the
+   * limit for a single value.
    */
   CompletionStage<Map<String, Long>> commit(Transaction transaction);
 
@@ -83,15 +85,18 @@ public interface Memory {
   CompletionStage<Boolean> delete(String key);
 
   /**
-   * Deletes a key if it has the version {@code expected}. Fails with {@link MismatchException}
-   * if the key has another version or does not exist.
+   * Deletes a key if it has the version {@code expected}. Fails with {@link MismatchException} if
+   * the key has another version or does not exist.
    */
   CompletionStage<Boolean> delete(String key, long expected);
 
   /** Returns entries whose keys have a prefix, ordered by the UTF-8 bytes of the keys. */
   CompletionStage<Listing> list(Listing.Query query);
 
-  /** Returns all entries with a prefix, by reading all pages. Use this method only for a small number of entries. */
+  /**
+   * Returns all entries with a prefix, by reading all pages. Use this method only for a small
+   * number of entries.
+   */
   default CompletionStage<List<Listing.Keyed>> listAll(String prefix, Consistency consistency) {
     return listRest(prefix, consistency, new ArrayList<>());
   }

@@ -7,7 +7,10 @@ package dev.mesh.memory;
  * @param bytes the total size of namespace names, keys and values
  */
 public record MemoryUsage(int group, long keys, long maxKeys, long bytes, long maxBytes) {
-  /** Returns how full the group is, from 0 to 1: the greater of {@code keys / maxKeys} and {@code bytes / maxBytes}. */
+  /**
+   * Returns how full the group is, from 0 to 1: the greater of {@code keys / maxKeys} and {@code
+   * bytes / maxBytes}.
+   */
   public double share() {
     return Math.max((double) keys / maxKeys, (double) bytes / maxBytes);
   }

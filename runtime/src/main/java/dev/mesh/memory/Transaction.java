@@ -47,7 +47,10 @@ public record Transaction(List<Comparison> comparisons, List<Put> puts, List<Str
     return new Transaction(List.of(), List.of(), List.of());
   }
 
-  /** Requires that a key has the given version; {@link Memory#ABSENT} requires that it does not exist. */
+  /**
+   * Requires that a key has the given version; {@link Memory#ABSENT} requires that it does not
+   * exist.
+   */
   public Transaction ifVersion(String key, long version) {
     return ifExpected(key, WriteOptions.ifVersion(version));
   }
@@ -65,7 +68,10 @@ public record Transaction(List<Comparison> comparisons, List<Put> puts, List<Str
     return put(key, value, WriteOptions.ALWAYS);
   }
 
-  /** Puts a copy of a value. If the options have an expected version, also adds a comparison for that version. */
+  /**
+   * Puts a copy of a value. If the options have an expected version, also adds a comparison for
+   * that version.
+   */
   public Transaction put(String key, byte[] value, WriteOptions options) {
     Put put = new Put(key, Bytes.wrap(value.clone()), options);
     return new Transaction(comparisons, plus(puts, put), deletions).ifExpected(key, options);

@@ -57,7 +57,8 @@ public final class TypedMemory<T> {
    * {@code change} runs again; after {@value #MAX_TRIES} tries the stage fails with {@code
    * TOO_MUCH}.
    *
-   * @param absent the value that a missing key stands for; if {@code change} returns this value, the key is deleted
+   * @param absent the value that a missing key stands for; if {@code change} returns this value,
+   *     the key is deleted
    */
   public CompletionStage<T> update(String key, T absent, UnaryOperator<T> change) {
     return update(key, absent, change, 1);

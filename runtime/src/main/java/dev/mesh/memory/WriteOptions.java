@@ -8,7 +8,8 @@ import java.util.OptionalLong;
 /**
  * The condition of a write, and the lifetime of its value.
  *
- * @param expected the version that the key must have, {@link Memory#ABSENT} if it must not exist; empty to write unconditionally
+ * @param expected the version that the key must have, {@link Memory#ABSENT} if it must not exist;
+ *     empty to write unconditionally
  * @param ttl the time to live; empty if the value does not expire
  * @param session the id of the session that the value is bound to, if any; see {@link #boundTo}
  */

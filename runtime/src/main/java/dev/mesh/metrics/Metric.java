@@ -7,8 +7,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The table of all metrics. Each has a path in JSON, and a name for Prometheus. If a path ends with {@code Ms}, the value is in milliseconds in JSON and in seconds for Prometheus. If it ends with {@code Percent}, the value is a percentage in JSON and a ratio for Prometheus. A name
- * that ends with {@code _total} is a counter.
+ * The table of all metrics. Each has a path in JSON, and a name for Prometheus. If a path ends with
+ * {@code Ms}, the value is in milliseconds in JSON and in seconds for Prometheus. If it ends with
+ * {@code Percent}, the value is a percentage in JSON and a ratio for Prometheus. A name that ends
+ * with {@code _total} is a counter.
  */
 public enum Metric {
   CONNECTIVITY(

@@ -78,8 +78,8 @@ public final class Report {
   }
 
   /**
-   * Writes each metric as a series of (time, value) points. The value is a gauge's mean, or a counter's
-   * growth, within one step.
+   * Writes each metric as a series of (time, value) points. The value is a gauge's mean, or a
+   * counter's growth, within one step.
    */
   public ObjectNode history() {
     long minuteMillis = TimeUnit.MINUTES.toMillis(1);

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A summary of the metric readings taken during one period. The reading of a counter is its growth since the previous
- * reading.
+ * A summary of the metric readings taken during one period. The reading of a counter is its growth
+ * since the previous reading.
  *
  * @param firstMillis the time of the first reading, on the wall clock
  * @param lastMillis the time of the last reading

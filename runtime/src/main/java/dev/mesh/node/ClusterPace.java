@@ -25,7 +25,8 @@ final class ClusterPace extends AbstractActorWithTimers {
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
   /**
-   * The minimum number of fast rounds after a membership change. By then, a mesh of any usual size has heard of the change.
+   * The minimum number of fast rounds after a membership change. By then, a mesh of any usual size
+   * has heard of the change.
    */
   private static final int ROUNDS_AFTER_CHANGE = 20;
 

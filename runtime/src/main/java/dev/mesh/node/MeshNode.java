@@ -86,7 +86,10 @@ public final class MeshNode implements AutoCloseable {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
 
-  /** The id of this peer. The id changes if the peer was removed from the registry and joins again as a new peer. */
+  /**
+   * The id of this peer. The id changes if the peer was removed from the registry and joins again
+   * as a new peer.
+   */
   private volatile PeerId self;
 
   private volatile Mesh mesh; // null while there is no actor system
@@ -112,7 +115,8 @@ public final class MeshNode implements AutoCloseable {
   }
 
   /**
-   * Returns the configuration of a node. The order of precedence is {@code overrides}, then {@code mesh-node.conf}, then the defaults.
+   * Returns the configuration of a node. The order of precedence is {@code overrides}, then {@code
+   * mesh-node.conf}, then the defaults.
    */
   public static Config configuration(Config overrides) {
     return MutualTls.applyTo(

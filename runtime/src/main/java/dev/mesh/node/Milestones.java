@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a record to the shared memory when this peer starts, and when a job begins or ends. Also runs the operator's {@link Hook}s for these events. Thread-safe.
+ * Writes a record to the shared memory when this peer starts, and when a job begins or ends. Also
+ * runs the operator's {@link Hook}s for these events. Thread-safe.
  */
 final class Milestones implements JobApi {
   private static final Logger LOG = LoggerFactory.getLogger(Milestones.class);
@@ -36,8 +37,8 @@ final class Milestones implements JobApi {
   private static final int MAX_JOB_CALLS = 16;
 
   /**
-   * Jobs are not recorded while more than this fraction of the shared memory is in use, so that the records never crowd out
-   * users' data.
+   * Jobs are not recorded while more than this fraction of the shared memory is in use, so that the
+   * records never crowd out users' data.
    */
   private static final double MAX_MEMORY_SHARE = 0.5;
 

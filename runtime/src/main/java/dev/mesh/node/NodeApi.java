@@ -108,8 +108,9 @@ final class NodeApi implements MeshApi {
   }
 
   /**
-   * Returns a peer's status: "up", "suspect", "failed", "stopped" or "left". An unregistered peer has left, unless it is still
-   * joining. The local peer does not monitor itself, and is always reported as up.
+   * Returns a peer's status: "up", "suspect", "failed", "stopped" or "left". An unregistered peer
+   * has left, unless it is still joining. The local peer does not monitor itself, and is always
+   * reported as up.
    */
   private static String status(PeerFacts facts, PeerState state) {
     PeerId peer = facts.peer();

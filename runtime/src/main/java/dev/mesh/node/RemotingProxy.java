@@ -29,8 +29,10 @@ import org.apache.pekko.remote.RemoteActorRefProvider;
 import org.apache.pekko.remote.artery.ArteryTransport;
 
 /**
- * A TCP proxy that puts a {@link ConnectionLimiter} in front of a secure peer's remoting. Pekko does not limit connections, and sets up each connection on the threads that also carry the mesh's messages.
- * Behind the proxy, Pekko listens on a free loopback port and still does TLS itself. Thread-safe.
+ * A TCP proxy that puts a {@link ConnectionLimiter} in front of a secure peer's remoting. Pekko
+ * does not limit connections, and sets up each connection on the threads that also carry the mesh's
+ * messages. Behind the proxy, Pekko listens on a free loopback port and still does TLS itself.
+ * Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes both connections
 final class RemotingProxy implements AutoCloseable {

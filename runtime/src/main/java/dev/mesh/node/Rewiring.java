@@ -17,7 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
 /**
- * An immediate run of the leader balancing and the neighbour search. The run transfers each group's leadership to the planned leader, and looks for this peer's missing neighbours.
+ * An immediate run of the leader balancing and the neighbour search. The run transfers each group's
+ * leadership to the planned leader, and looks for this peer's missing neighbours.
  */
 record Rewiring(Mesh mesh, GroupOperations groups) {
   /** How long new neighbours may take to answer. */

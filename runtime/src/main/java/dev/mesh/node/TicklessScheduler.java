@@ -107,7 +107,10 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     }
   }
 
-  /** Returns the delay until the next run of a repeated timer, given that the timer fires at {@code nowNanos}. */
+  /**
+   * Returns the delay until the next run of a repeated timer, given that the timer fires at {@code
+   * nowNanos}.
+   */
   static long nextDelayNanos(long nowNanos, long intervalNanos) {
     return intervalNanos > MAX_ALIGNED_NANOS
         ? intervalNanos

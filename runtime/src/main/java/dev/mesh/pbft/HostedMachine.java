@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * Runs an application's machine in a pBFT group. Queries are ordered like commands. If the machine throws an exception, the client gets an error answer, because a hostile client must not be able to stop the replicas. Thread-safe.
+ * Runs an application's machine in a pBFT group. Queries are ordered like commands. If the machine
+ * throws an exception, the client gets an error answer, because a hostile client must not be able
+ * to stop the replicas. Thread-safe.
  */
 final class HostedMachine implements ClientTable.Machine {
   private static final int COMMAND = 0;

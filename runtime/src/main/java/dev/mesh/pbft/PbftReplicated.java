@@ -10,7 +10,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Implements {@link Replicated} for a pBFT group. The group's primary is reported as the leader. */
+/**
+ * Implements {@link Replicated} for a pBFT group. The group's primary is reported as the leader.
+ */
 record PbftReplicated(PbftGroup pbft, HostedMachine machine, EventLoopGroup loop)
     implements Replicated {
   @Override

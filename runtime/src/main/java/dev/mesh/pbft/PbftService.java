@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * This participant's keys, connections and pBFT groups. The connections and groups stop when the actor system terminates.
- * Thread-safe.
+ * This participant's keys, connections and pBFT groups. The connections and groups stop when the
+ * actor system terminates. Thread-safe.
  */
 public final class PbftService {
   private static final String REPLICAS = "pbft-replicas";
@@ -112,7 +112,8 @@ public final class PbftService {
   }
 
   /**
-   * Joins a group as a client. Also runs a replica if the trust list names this participant as a replica.
+   * Joins a group as a client. Also runs a replica if the trust list names this participant as a
+   * replica.
    *
    * @throws IllegalArgumentException if the name is invalid or taken
    */

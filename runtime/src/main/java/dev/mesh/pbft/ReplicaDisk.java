@@ -13,14 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@link DiskRecord}s of one replica in the peer's store. A record's key consists of the group's id, the sequence number and the kind of record.
+ * The {@link DiskRecord}s of one replica in the peer's store. A record's key consists of the
+ * group's id, the sequence number and the kind of record.
  */
 record ReplicaDisk(Store store, Bytes groupId) {
   private static final int VERSION = 1;
   private static final Bytes PREFIX = Bytes.utf8("pbft/");
   private static final Bytes AFTER_PREFIX = Bytes.utf8("pbft0");
 
-  /** Keys are ordered as unsigned bytes, so this sequence number (all bits set) sorts after all others. */
+  /**
+   * Keys are ordered as unsigned bytes, so this sequence number (all bits set) sorts after all
+   * others.
+   */
   private static final long END = -1;
 
   static boolean hasAnyRecord(Store store) {

@@ -10,8 +10,8 @@ import dev.mesh.peer.protocols.OverlayActor;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The proxies of those {@link PeerActor}s that start only after this peer's first hello (its discovery message). Other
- * peers can send messages to a proxy before its actor has started.
+ * The proxies of those {@link PeerActor}s that start only after this peer's first hello (its
+ * discovery message). Other peers can send messages to a proxy before its actor has started.
  */
 record ActorProxies(
     ActorProxy<DirectoryActor.Command> directory,

@@ -10,7 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides and publishes this peer's condition. The mode is "starting" until the peer serves tasks. After that, the mode is "normal" or "read-only", depending on the verdict of the partition judge. Used by the guardian's thread.
+ * Decides and publishes this peer's condition. The mode is "starting" until the peer serves tasks.
+ * After that, the mode is "normal" or "read-only", depending on the verdict of the partition judge.
+ * Used by the guardian's thread.
  */
 final class ConditionPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(ConditionPublisher.class);

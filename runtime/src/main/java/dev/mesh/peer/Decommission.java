@@ -23,8 +23,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Takes this peer out of the mesh. Asks group 0 to record that the peer leaves, then waits until
- * the peer is removed from the registry. By then, other peers have taken over its replicas. Gives up if too few
- * other peers are reachable to take over the replicas. This actor has no time limit; the caller enforces one.
+ * the peer is removed from the registry. By then, other peers have taken over its replicas. Gives
+ * up if too few other peers are reachable to take over the replicas. This actor has no time limit;
+ * the caller enforces one.
  */
 final class Decommission extends AbstractBehavior<Decommission.Command> {
   private static final Duration CHECK_EVERY = Duration.ofMillis(200);
@@ -119,8 +120,8 @@ final class Decommission extends AbstractBehavior<Decommission.Command> {
   }
 
   /**
-   * Returns what blocks the hand-over of the replicas. Returns empty while this peer leads a group, because the peer can still
-   * make progress by giving up the leadership.
+   * Returns what blocks the hand-over of the replicas. Returns empty while this peer leads a group,
+   * because the peer can still make progress by giving up the leadership.
    */
   private Optional<String> obstacle(Directory directory) {
     return environment.leadsGroups().getAsBoolean()

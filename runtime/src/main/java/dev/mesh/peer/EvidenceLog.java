@@ -34,8 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records offences (protocol violations) of peers. For each accused peer, the latest offence of each kind is stored on disk and spread by gossip. An offence lowers the accused peer's reputation. An offence that another peer reports counts only if its proof is valid.
- * Thread-safe.
+ * Records offences (protocol violations) of peers. For each accused peer, the latest offence of
+ * each kind is stored on disk and spread by gossip. An offence lowers the accused peer's
+ * reputation. An offence that another peer reports counts only if its proof is valid. Thread-safe.
  */
 public final class EvidenceLog {
   private static final Logger LOG = LoggerFactory.getLogger(EvidenceLog.class);

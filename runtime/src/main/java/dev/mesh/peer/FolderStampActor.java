@@ -21,9 +21,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Hosts {@link FolderStamp}, which notices when a peer was started on an old copy of its folder.
- * A stamp is a growing number. This actor writes each new stamp to the folder, then asks group 0 to record it. Stops when group 0 refuses a
- * stamp. Waits for the disk, so it needs a dispatcher that may block.
+ * Hosts {@link FolderStamp}, which notices when a peer was started on an old copy of its folder. A
+ * stamp is a growing number. This actor writes each new stamp to the folder, then asks group 0 to
+ * record it. Stops when group 0 refuses a stamp. Waits for the disk, so it needs a dispatcher that
+ * may block.
  */
 final class FolderStampActor extends AbstractBehavior<FolderStampActor.Command> {
   private static final Duration CHECK_EVERY = Duration.ofSeconds(1);

@@ -106,9 +106,11 @@ final class GroupService {
   }
 
   /**
-   * Starts the actors as children of {@code guardian}. The guardian watches the directory actor and the replica manager.
+   * Starts the actors as children of {@code guardian}. The guardian watches the directory actor and
+   * the replica manager.
    *
-   * @throws IllegalStateException if the configured number of groups differs from the number in the mesh
+   * @throws IllegalStateException if the configured number of groups differs from the number in the
+   *     mesh
    */
   void start(ActorContext<?> guardian) {
     Directory latest = metadata.directory().orElseGet(this::initialDirectory);
@@ -301,7 +303,9 @@ final class GroupService {
     return state.groupsLed().containsKey(GroupId.META);
   }
 
-  /** Handles a newer directory. Called by the directory actor, whose thread may block on disk I/O. */
+  /**
+   * Handles a newer directory. Called by the directory actor, whose thread may block on disk I/O.
+   */
   private void updateDirectory(Directory latest) {
     checkNumberOfGroups(latest);
     metadata.save(latest);

@@ -28,7 +28,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** Asks all peers and replicas for their condition, and finds out what is wrong. Thread-safe. */
 public final class HealthCheck {
   /**
-   * A voter that lacks more than this many log entries counts as behind. Under load, a few entries are always missing.
+   * A voter that lacks more than this many log entries counts as behind. Under load, a few entries
+   * are always missing.
    */
   private static final long MAX_LAG = 1000;
 

@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Continues the mesh after a majority of its peers is lost for good. This peer starts a new
- * generation of the mesh without the lost peers; the other survivors learn of the new generation and join it ({@link
- * dev.mesh.protocols.discovery.Discovery.Effect.FollowGeneration}). Thread-safe.
+ * generation of the mesh without the lost peers; the other survivors learn of the new generation
+ * and join it ({@link dev.mesh.protocols.discovery.Discovery.Effect.FollowGeneration}).
+ * Thread-safe.
  */
 public final class MajorityRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(MajorityRecovery.class);

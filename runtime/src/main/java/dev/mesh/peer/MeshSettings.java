@@ -98,7 +98,8 @@ public record MeshSettings(
   }
 
   /**
-   * Checks that the largest message of the mesh fits in a frame of Pekko's remoting, which drops larger messages.
+   * Checks that the largest message of the mesh fits in a frame of Pekko's remoting, which drops
+   * larger messages.
    *
    * @param root the configuration of the actor system
    * @throws ConfigException if the frames are too small; the error states the required size

@@ -34,8 +34,8 @@ import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.Props;
 
 /**
- * The peer that runs in an actor system: a Pekko extension that starts the peer and gives access to its
- * parts. Applications use {@code dev.mesh.Mesh}; the node uses this class, too. Thread-safe.
+ * The peer that runs in an actor system: a Pekko extension that starts the peer and gives access to
+ * its parts. Applications use {@code dev.mesh.Mesh}; the node uses this class, too. Thread-safe.
  */
 public final class Peer implements Extension {
   private static final ExtensionId<Peer> ID =

@@ -65,7 +65,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   /**
    * Takes this peer out of the mesh for good.
    *
-   * @param outcome completes empty when other peers have taken over the replicas and this peer is no longer registered. If this peer cannot leave, completes with the reason
+   * @param outcome completes empty when other peers have taken over the replicas and this peer is
+   *     no longer registered. If this peer cannot leave, completes with the reason
    */
   record Leave(CompletableFuture<Optional<String>> outcome) implements Command {}
 
@@ -354,8 +355,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   }
 
   /**
-   * Lists one task to see whether the task ledger answers. This peer reports normal mode only after the
-   * ledger has answered.
+   * Lists one task to see whether the task ledger answers. This peer reports normal mode only after
+   * the ledger has answered.
    */
   private void askLedger(Tasks ledger) {
     getContext()
@@ -379,7 +380,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   }
 
   /**
-   * Returns the live, failed and stopped workers. A worker has the same incarnation number as its peer. Thread-safe.
+   * Returns the live, failed and stopped workers. A worker has the same incarnation number as its
+   * peer. Thread-safe.
    */
   private WorkerLiveness workerLiveness() {
     Map<PeerId, Long> live = members.incarnations();

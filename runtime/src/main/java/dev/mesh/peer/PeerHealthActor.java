@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  */
 final class PeerHealthActor {
   /** The used share of the disk above which the peer warns. */
-  private static final double FULL = 0.85;
+  private static final double DISK_WARNING_SHARE = 0.85;
 
   private static final Duration SLOW_SYNC = Duration.ofMillis(100);
   private static final int PERCENT = 100;
@@ -86,7 +86,7 @@ final class PeerHealthActor {
       FileStore disk = Files.getFileStore(store.folder());
       long all = disk.getTotalSpace();
       double used = all == 0 ? 0 : 1 - (double) disk.getUsableSpace() / all;
-      return used <= FULL
+      return used <= DISK_WARNING_SHARE
           ? Optional.empty()
           : Optional.of(
               new Finding(

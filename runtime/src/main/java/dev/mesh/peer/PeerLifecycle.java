@@ -6,7 +6,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The milestones of a peer in one actor system: it serves, it leaves, it fails, or it needs another
- * actor system. Thread-safe. The futures of this class may never complete. External callers therefore get them through {@link dev.mesh.persistence.OpenCalls}, which fails open calls when the actor system ends.
+ * actor system. Thread-safe. The futures of this class may never complete. External callers
+ * therefore get them through {@link dev.mesh.persistence.OpenCalls}, which fails open calls when
+ * the actor system ends.
  */
 public final class PeerLifecycle {
   private final CompletableFuture<Tasks> ready = new CompletableFuture<>();
@@ -15,7 +17,10 @@ public final class PeerLifecycle {
   private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
   private volatile Optional<OperatorServices> operatorServices = Optional.empty();
 
-  /** Completes when the peer is a member of its mesh and serves tasks; fails if the peer can never become ready. */
+  /**
+   * Completes when the peer is a member of its mesh and serves tasks; fails if the peer can never
+   * become ready.
+   */
   public CompletableFuture<Tasks> ready() {
     return ready;
   }
@@ -37,7 +42,10 @@ public final class PeerLifecycle {
     return systemObsolete;
   }
 
-  /** Completes, with the cause, when the process must be restarted, for example after a storage failure. */
+  /**
+   * Completes, with the cause, when the process must be restarted, for example after a storage
+   * failure.
+   */
   public CompletableFuture<Throwable> failed() {
     return failed;
   }

@@ -43,7 +43,10 @@ final class ProtocolActors {
   private final PeerContext peer;
   private final ReputationRecorder recorder;
 
-  /** Starts the actor that keeps the reputations. The other actors report their observations to that actor. */
+  /**
+   * Starts the actor that keeps the reputations. The other actors report their observations to that
+   * actor.
+   */
   ProtocolActors(ActorContext<?> guardian, PeerContext peer) {
     this.guardian = guardian;
     this.peer = peer;

@@ -60,7 +60,8 @@ final class TaskService {
   private static final long MAX_HELD_BYTES = 64L << 20;
 
   /**
-   * How often this peer drops old tasks and updates its standing bid (its permanent offer to run tasks). The bid depends on the free processor time and heap.
+   * How often this peer drops old tasks and updates its standing bid (its permanent offer to run
+   * tasks). The bid depends on the free processor time and heap.
    */
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
 
@@ -134,8 +135,8 @@ final class TaskService {
   }
 
   /**
-   * Returns the channel for messages between the ledger and workers. The channel uses the streams between
-   * replicas.
+   * Returns the channel for messages between the ledger and workers. The channel uses the streams
+   * between replicas.
    */
   ServiceMessages messages() {
     return messages;
@@ -162,8 +163,8 @@ final class TaskService {
   /** Starts to accept and run tasks. */
   Tasks start() {
     Builtins.register(handlers, settings.tasks(), memory::namespace);
-    MeshTasks.Mesh mesh =
-        new MeshTasks.Mesh(
+    MeshTasks.Environment mesh =
+        new MeshTasks.Environment(
             () -> peer.state().directory().ledger(),
             ReplicatedLogExtension.get(system)::log,
             peer.state()::refusal,
@@ -193,7 +194,8 @@ final class TaskService {
   }
 
   /**
-   * Updates the hash ring and the standing bid. The ring depends on the registered peers, and the bid depends on whether this peer is drained.
+   * Updates the hash ring and the standing bid. The ring depends on the registered peers, and the
+   * bid depends on whether this peer is drained.
    */
   void onDirectoryChanged() {
     updateOffer();

@@ -22,7 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   /**
-   * The number of connections that an address may open in one burst. Several peers may share an address.
+   * The number of connections that an address may open in one burst. Several peers may share an
+   * address.
    */
   static final int BURST = 64;
 

@@ -8,7 +8,8 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a peer without TLS keys listens only on loopback addresses. The option {@code --insecure} turns this check off.
+ * Checks that a peer without TLS keys listens only on loopback addresses. The option {@code
+ * --insecure} turns this check off.
  */
 public final class Exposure {
   private static final String INSECURE = "mesh.security.insecure";

@@ -11,7 +11,9 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import scala.Option;
 
 /**
- * TLS between peers, for Pekko's remoting and the links between replicas. Both ends must present a certificate signed by the mesh's CA. The handshake verifies the certificates, so TLS sessions need no further check.
+ * TLS between peers, for Pekko's remoting and the links between replicas. Both ends must present a
+ * certificate signed by the mesh's CA. The handshake verifies the certificates, so TLS sessions
+ * need no further check.
  */
 public final class MutualTls implements SSLEngineProvider {
   private static final Map<String, String> PEKKO_SETTINGS =
@@ -39,7 +41,8 @@ public final class MutualTls implements SSLEngineProvider {
   }
 
   /**
-   * Throws if {@code config} names a key file but does not make Pekko use it. Such a peer would only seem to be secure.
+   * Throws if {@code config} names a key file but does not make Pekko use it. Such a peer would
+   * only seem to be secure.
    */
   public static void check(Config config) {
     PEKKO_SETTINGS.forEach(

@@ -22,7 +22,8 @@ import javax.net.ssl.SSLEngine;
 
 /**
  * The key file of a running peer. When the file changes, new connections use the new certificate,
- * and existing connections stay open. If the new file is unusable, the old keys stay in use. Thread-safe.
+ * and existing connections stay open. If the new file is unusable, the old keys stay in use.
+ * Thread-safe.
  */
 public final class PeerKeys {
   public static final String SETTING = "mesh.security.keys";
@@ -30,7 +31,8 @@ public final class PeerKeys {
   private static final Duration WARN_BEFORE = Duration.ofDays(14);
 
   /**
-   * One shared instance for each key file, so that all actor systems in this JVM use the same version of the keys.
+   * One shared instance for each key file, so that all actor systems in this JVM use the same
+   * version of the keys.
    */
   private static final Map<Path, PeerKeys> IN_USE = new ConcurrentHashMap<>();
 

@@ -28,16 +28,18 @@ public interface Replicated {
   CompletionStage<Bytes> propose(Bytes command);
 
   /**
-   * Runs a linearizable query on the machine: the answer reflects every command that was acknowledged before
-   * this call, at any peer. Fails with {@link IllegalArgumentException} if the machine cannot
-   * answer.
+   * Runs a linearizable query on the machine: the answer reflects every command that was
+   * acknowledged before this call, at any peer. Fails with {@link IllegalArgumentException} if the
+   * machine cannot answer.
    */
   CompletionStage<Bytes> read(Bytes query);
 
   /** Runs a query on the nearest replica, whose state may be out of date. */
   CompletionStage<Bytes> readStale(Bytes query);
 
-  /** Returns whether this peer's replica believes that it leads. Another replica may lead by now. */
+  /**
+   * Returns whether this peer's replica believes that it leads. Another replica may lead by now.
+   */
   boolean isLeader();
 
   /**

@@ -8,18 +8,19 @@ import java.io.OutputStream;
 /**
  * An application's state machine, which is held in memory and replicated by a group of peers.
  *
- * <p><b>Deterministic.</b> Every replica applies the same commands in the same order, and applies some of them again after a restart. So the machine must not read a clock, use random numbers, or read or
- * change anything but its own state. If a command needs such a value, the caller puts the value
- * into the command.
+ * <p><b>Deterministic.</b> Every replica applies the same commands in the same order, and applies
+ * some of them again after a restart. So the machine must not read a clock, use random numbers, or
+ * read or change anything but its own state. If a command needs such a value, the caller puts the
+ * value into the command.
  *
  * <p><b>Threads.</b> One thread at a time calls the machine. The same thread serves all groups of
  * this peer and their heartbeats. So a call must not block; if it takes longer than an election
  * time-out, this peer loses the leadership of the groups that it leads.
  *
  * <p><b>Failure.</b> If {@link #apply} throws an exception, every replica stops at this command,
- * and stops there again after a restart. So answer an invalid command with an error message instead. An
- * exception from a snapshot method stops only this replica, until its process restarts or the mesh
- * replaces the replica with a copy.
+ * and stops there again after a restart. So answer an invalid command with an error message
+ * instead. An exception from a snapshot method stops only this replica, until its process restarts
+ * or the mesh replaces the replica with a copy.
  */
 public interface ReplicatedMachine {
   /**
@@ -45,8 +46,8 @@ public interface ReplicatedMachine {
   void writeSnapshot(OutputStream out) throws IOException;
 
   /**
-   * Replaces the whole state with a snapshot that {@link #writeSnapshot} has written. The snapshot may come from
-   * another peer, or from an earlier version of the application.
+   * Replaces the whole state with a snapshot that {@link #writeSnapshot} has written. The snapshot
+   * may come from another peer, or from an earlier version of the application.
    */
   void readSnapshot(InputStream in) throws IOException;
 }

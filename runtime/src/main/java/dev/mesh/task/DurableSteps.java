@@ -11,10 +11,10 @@ import java.util.concurrent.Callable;
  * the handler runs again from the beginning, perhaps at another peer, and finished steps return
  * their stored results without running.
  *
- * <p>Code between the steps runs each time, so everything with a side effect belongs in a step. A step
- * runs again if its peer is lost before the mesh has stored its result, or if the step has failed.
- * So do not catch the failure of a step; if the handler must react to an error, return that error
- * as the step's result.
+ * <p>Code between the steps runs each time, so everything with a side effect belongs in a step. A
+ * step runs again if its peer is lost before the mesh has stored its result, or if the step has
+ * failed. So do not catch the failure of a step; if the handler must react to an error, return that
+ * error as the step's result.
  *
  * <p>Steps run one after the other. Each needs a unique name of 1 to 100 characters of {@code
  * [A-Za-z0-9._-]}. A task can have 1,000 steps with 128 KiB of results, and 1,000 signals.
@@ -53,7 +53,8 @@ public interface DurableSteps {
   }
 
   /**
-   * Waits for at least {@code duration}. Calls of this method have no names and are identified by their order, so the order must be the same in every run.
+   * Waits for at least {@code duration}. Calls of this method have no names and are identified by
+   * their order, so the order must be the same in every run.
    */
   void sleep(Duration duration);
 
@@ -69,9 +70,10 @@ public interface DurableSteps {
   byte[] run(Task task) throws InterruptedException;
 
   /**
-   * Lets a handler distinguish old tasks from new ones after the steps in its code have changed. Returns false
-   * for an old task, and true for a new one. A task is old if an earlier run finished a step beyond
-   * this point without making this call. The answer is the same in all later runs of the task.
+   * Lets a handler distinguish old tasks from new ones after the steps in its code have changed.
+   * Returns false for an old task, and true for a new one. A task is old if an earlier run finished
+   * a step beyond this point without making this call. The answer is the same in all later runs of
+   * the task.
    *
    * <p>Without this call, a run fails if it begins a new step after skipping a step that an earlier
    * run has finished. Keep the call in the handler until all tasks that have executed the call have

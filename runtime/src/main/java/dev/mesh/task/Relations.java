@@ -8,8 +8,10 @@ import java.util.Optional;
  * How a task relates to other tasks, and the URL to call after its end.
  *
  * @param after the ids of the tasks that must end first; at most {@value Task#MAX_AFTER}
- * @param anyEnd whether this task runs even if a task in {@code after} fails, expires or is cancelled
- * @param limit the concurrency or rate limit that the task shares with other tasks; empty if there is none
+ * @param anyEnd whether this task runs even if a task in {@code after} fails, expires or is
+ *     cancelled
+ * @param limit the concurrency or rate limit that the task shares with other tasks; empty if there
+ *     is none
  * @param group the name of the task's group; empty if it has none
  * @param notifyUrl the URL that the mesh calls when the task has ended; empty if there is none
  * @param traceparent the submitter's span, see {@link Task#traceparent}

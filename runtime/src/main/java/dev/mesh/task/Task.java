@@ -57,10 +57,14 @@ public record Task(
 
   /** How the mesh chooses the peer that runs a task. */
   public enum Placement {
-    /** The peer with the best score, which is based on capabilities, free capacity, past results and resources. */
+    /**
+     * The peer with the best score, which is based on capabilities, free capacity, past results and
+     * resources.
+     */
     AUCTION,
     /**
-     * The peer that owns the task's id on a hash ring. If the owner cannot run the task, the next peer on the ring is chosen.
+     * The peer that owns the task's id on a hash ring. If the owner cannot run the task, the next
+     * peer on the ring is chosen.
      */
     HASH,
     /** The peer that offers the largest share of the capabilities that the task needs. */
@@ -70,9 +74,9 @@ public record Task(
   /**
    * Which peer may run a task.
    *
-   * @param capabilities the capabilities that the task needs, at most {@value #MAX_CAPABILITIES}. A peer can run the task if it offers at
-   *     least 70 % of them. {@code gpu:3} counts three times, {@code gpu:required} must be offered,
-   *     and {@code gpu:preferred} only raises a peer's score
+   * @param capabilities the capabilities that the task needs, at most {@value #MAX_CAPABILITIES}. A
+   *     peer can run the task if it offers at least 70 % of them. {@code gpu:3} counts three times,
+   *     {@code gpu:required} must be offered, and {@code gpu:preferred} only raises a peer's score
    * @param placement how the mesh chooses that peer
    * @param avoided the ids of peers that must not run the task, at most {@value #MAX_AVOIDED}
    * @param agreement present if several peers must agree on the result
@@ -88,7 +92,8 @@ public record Task(
     /**
      * Validates all components.
      *
-     * @throws InvalidTaskException if a name is invalid, or if there are too many capabilities or avoided peers
+     * @throws InvalidTaskException if a name is invalid, or if there are too many capabilities or
+     *     avoided peers
      */
     public PeerChoice {
       capabilities = List.copyOf(capabilities);
@@ -139,7 +144,8 @@ public record Task(
    * @param key a name of your choice: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    * @param max how many of these tasks may run at the same time, or start within {@code per}; at
    *     least 1
-   * @param per the period of a rate limit, 100 ms to one day; if empty, {@code max} limits how many tasks run at the same time
+   * @param per the period of a rate limit, 100 ms to one day; if empty, {@code max} limits how many
+   *     tasks run at the same time
    */
   public record Limit(String key, int max, Optional<Duration> per) {
     private static final Duration SHORTEST = Duration.ofMillis(100);
@@ -148,7 +154,8 @@ public record Task(
     /**
      * Validates all components.
      *
-     * @throws InvalidTaskException if a value is invalid; the message gives the value and its bounds
+     * @throws InvalidTaskException if a value is invalid; the message gives the value and its
+     *     bounds
      */
     public Limit {
       checkName("limit", key);
@@ -227,8 +234,8 @@ public record Task(
   }
 
   /**
-   * Runs the task at several different peers ({@code of} is their number), and accepts a result once {@code matching} of
-   * these peers have returned it.
+   * Runs the task at several different peers ({@code of} is their number), and accepts a result
+   * once {@code matching} of these peers have returned it.
    */
   public Task agree(int of, int matching) {
     return peer(
@@ -260,8 +267,8 @@ public record Task(
   }
 
   /**
-   * Makes the task wait until other tasks have completed. If one of them fails, expires or is cancelled,
-   * this task fails without running.
+   * Makes the task wait until other tasks have completed. If one of them fails, expires or is
+   * cancelled, this task fails without running.
    *
    * @param ids tasks that were submitted before this one
    */
@@ -302,17 +309,17 @@ public record Task(
   }
 
   /**
-   * Makes the mesh post the task's id and status to a URL when the task has ended. The call is repeated
-   * until the URL answers with a status of 200 to 299. {@code mesh.tasks.notify} has the hosts that
-   * peers may call.
+   * Makes the mesh post the task's id and status to a URL when the task has ended. The call is
+   * repeated until the URL answers with a status of 200 to 299. {@code mesh.tasks.notify} has the
+   * hosts that peers may call.
    */
   public Task notifyUrl(URI url) {
     return relations(relations.withNotifyUrl(url));
   }
 
   /**
-   * Sets the parent of the task's tracing spans, in the W3C Trace Context format. The default
-   * is OpenTelemetry's current span at the submission.
+   * Sets the parent of the task's tracing spans, in the W3C Trace Context format. The default is
+   * OpenTelemetry's current span at the submission.
    */
   public Task traceparent(String value) {
     return relations(relations.withTraceparent(value));

@@ -9,8 +9,10 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lets programs outside the mesh run its tasks, whatever language they are written in. A program claims (takes) tasks and holds them under a session. The program's calls renew that session. When the session ends, the mesh assigns the tasks again. Each assignment has a fencing token; calls with an older token fail with {@code
- * CONFLICT}. Thread-safe.
+ * Lets programs outside the mesh run its tasks, whatever language they are written in. A program
+ * claims (takes) tasks and holds them under a session. The program's calls renew that session. When
+ * the session ends, the mesh assigns the tasks again. Each assignment has a fencing token; calls
+ * with an older token fail with {@code CONFLICT}. Thread-safe.
  */
 public interface TaskClaims {
   int MAX_READY = 50;
@@ -79,7 +81,8 @@ public interface TaskClaims {
     /**
      * Validates all components.
      *
-     * @throws InvalidTaskException if a value is invalid; the message gives the value and its bounds
+     * @throws InvalidTaskException if a value is invalid; the message gives the value and its
+     *     bounds
      */
     public Claim {
       Task.checkWorker(worker);

@@ -19,7 +19,8 @@ public interface Tasks {
   int MAX_LIST = 500;
 
   /**
-   * Registers the handler of a kind at this peer, which runs tasks of that kind from now on. Replaces any earlier handler of that kind.
+   * Registers the handler of a kind at this peer, which runs tasks of that kind from now on.
+   * Replaces any earlier handler of that kind.
    *
    * @throws InvalidTaskException if {@code kind} is not a valid name
    */
@@ -47,8 +48,8 @@ public interface Tasks {
 
   /**
    * Submits a task and waits for its result. The stage fails with {@code NOT_COMPLETED} if the task
-   * ends without a result. The stage has no time-out; to limit the wait, give the task a deadline. If this peer stops, the task
-   * goes on; ask another peer with {@link #await}.
+   * ends without a result. The stage has no time-out; to limit the wait, give the task a deadline.
+   * If this peer stops, the task goes on; ask another peer with {@link #await}.
    */
   CompletionStage<TaskResult> submit(Task task);
 
@@ -91,8 +92,11 @@ public interface Tasks {
   CompletionStage<TaskView> retry(String id);
 
   /**
-   * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the task's placement, capabilities and start time, and works even if the task's kind is paused. A task that is not waiting is left unchanged. The stage fails with {@code CONFLICT} if the peer cannot run the task, or if
-   * the task waits for another task, for a signal, or because of its {@link Task.Limit}.
+   * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the
+   * task's placement, capabilities and start time, and works even if the task's kind is paused. A
+   * task that is not waiting is left unchanged. The stage fails with {@code CONFLICT} if the peer
+   * cannot run the task, or if the task waits for another task, for a signal, or because of its
+   * {@link Task.Limit}.
    */
   CompletionStage<TaskView> assign(String id, PeerId peer);
 
@@ -147,7 +151,9 @@ public interface Tasks {
    */
   record Submitted(TaskView view, boolean existing) {}
 
-  /** The outcome for one task of {@link #enqueueAll}. Exactly one of the two components is present. */
+  /**
+   * The outcome for one task of {@link #enqueueAll}. Exactly one of the two components is present.
+   */
   record Outcome(Optional<Submitted> submitted, Optional<TasksException> refusal) {
     public static Outcome of(Submitted submitted) {
       return new Outcome(Optional.of(submitted), Optional.empty());

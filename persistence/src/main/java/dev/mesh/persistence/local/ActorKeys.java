@@ -16,7 +16,10 @@ final class ActorKeys {
 
   private ActorKeys() {}
 
-  /** Returns the key of a value that has no sequence number. Each actor has one such value of each kind. */
+  /**
+   * Returns the key of a value that has no sequence number. Each actor has one such value of each
+   * kind.
+   */
   static byte[] of(byte kind, String id) {
     return begin(kind, id, 0).array();
   }

@@ -33,7 +33,10 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
 
   private record Acknowledged(long sinceNanos) implements Command {}
 
-  /** The number of acknowledged writes, and their latencies in nanoseconds. Only the first {@code MAX_LATENCIES} latencies are kept. */
+  /**
+   * The number of acknowledged writes, and their latencies in nanoseconds. Only the first {@code
+   * MAX_LATENCIES} latencies are kept.
+   */
   static final class Outcome {
     final long writes;
     final long[] latencies;

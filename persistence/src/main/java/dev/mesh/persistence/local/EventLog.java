@@ -24,7 +24,10 @@ public final class EventLog {
   private static final byte HIGHEST = 'H';
   private static final int VERSION = 1;
 
-  /** The maximum number of actors whose highest sequence number is cached. For other actors, the number is read from disk. */
+  /**
+   * The maximum number of actors whose highest sequence number is cached. For other actors, the
+   * number is read from disk.
+   */
   private static final int KNOWN_ACTORS = 10_000;
 
   /**
@@ -71,8 +74,9 @@ public final class EventLog {
   }
 
   /**
-   * Stores the events of all {@code runs} atomically. The stage completes once they are synced, and fails with {@link
-   * StoreException} if their sequence numbers do not directly follow the actor's last sequence number.
+   * Stores the events of all {@code runs} atomically. The stage completes once they are synced, and
+   * fails with {@link StoreException} if their sequence numbers do not directly follow the actor's
+   * last sequence number.
    */
   CompletionStage<Void> append(String id, List<Run> runs) {
     Numbers numbers = numbers(id);
@@ -130,8 +134,8 @@ public final class EventLog {
   }
 
   /**
-   * Passes the events with sequence numbers in {@code [from, to]} to {@code replay}, in order. Stops after {@code max} events.
-   * Blocks.
+   * Passes the events with sequence numbers in {@code [from, to]} to {@code replay}, in order.
+   * Stops after {@code max} events. Blocks.
    */
   void replay(String id, long from, long to, long max, Replay replay) {
     if (max < 1 || from > to) {

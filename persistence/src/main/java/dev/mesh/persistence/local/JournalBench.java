@@ -85,13 +85,16 @@ public final class JournalBench {
     }
   }
 
-  /** Runs the benchmark with {@code outstanding} actors, each of which writes one event at a time. */
+  /**
+   * Runs the benchmark with {@code outstanding} actors, each of which writes one event at a time.
+   */
   public static Result run(Path dir, int outstanding, int payloadBytes, Duration duration) {
     return run(dir, new Load(outstanding, 1, payloadBytes, duration));
   }
 
   /**
-   * Runs the benchmark on a store in {@code dir}, which must not be in use, and leaves the events there.
+   * Runs the benchmark on a store in {@code dir}, which must not be in use, and leaves the events
+   * there.
    *
    * @throws StoreException if the store cannot be opened
    * @throws java.util.concurrent.CompletionException if a write fails

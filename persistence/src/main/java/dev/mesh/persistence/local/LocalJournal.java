@@ -19,8 +19,8 @@ import scala.jdk.javaapi.FutureConverters;
 /**
  * {@code mesh.persistence.local.journal}: a Pekko Persistence journal in the peer's {@link Store}.
  * A write starts when the store has room for it, and is acknowledged once it is synced. If an event
- * cannot be serialized, only the atomic write that contains the event is rejected. Any other error fails the write, which
- * stops the persistent actor.
+ * cannot be serialized, only the atomic write that contains the event is rejected. Any other error
+ * fails the write, which stops the persistent actor.
  */
 public final class LocalJournal extends AsyncWriteJournal {
   /** The dispatcher for the blocking reads of this journal and of {@link LocalSnapshotStore}. */

@@ -50,7 +50,9 @@ final class SnapshotRecords {
     return store.write(batch, Durability.SYNCED);
   }
 
-  /** Returns the heads of the snapshots with sequence numbers in {@code [from, to]}, oldest first. */
+  /**
+   * Returns the heads of the snapshots with sequence numbers in {@code [from, to]}, oldest first.
+   */
   List<Head> heads(StoreReader reader, String id, long from, long to) {
     List<Head> heads = new ArrayList<>();
     if (from <= to) {

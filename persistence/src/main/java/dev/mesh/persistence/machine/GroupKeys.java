@@ -6,8 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Builds the keys under which the state of a group is stored in {@link Keyspace#MACHINE}. Each key consists of the group (2
- * bytes), the generation (4 bytes) and the key that the state machine has chosen.
+ * Builds the keys under which the state of a group is stored in {@link Keyspace#MACHINE}. Each key
+ * consists of the group (2 bytes), the generation (4 bytes) and the key that the state machine has
+ * chosen.
  *
  * <p>A generation is a numbered copy of the group's state, and one generation is current. A
  * received snapshot is written into the next generation, which then becomes current. Generation 0

@@ -12,7 +12,8 @@ import java.nio.ByteBuffer;
  * Names the current generation of a group's state, see {@link GroupKeys}.
  *
  * @param generation 1 or more
- * @param snapshotMetadata the metadata that was passed to {@link SnapshotWriter#finish} when this generation was installed; empty if the generation was not installed from a snapshot
+ * @param snapshotMetadata the metadata that was passed to {@link SnapshotWriter#finish} when this
+ *     generation was installed; empty if the generation was not installed from a snapshot
  */
 record GroupPointer(int generation, Bytes snapshotMetadata) {
   /** The format version of the pointer and of the applied index. */

@@ -39,8 +39,8 @@ public final class GroupStore {
   }
 
   /**
-   * Opens the state of a group. The state of a new group is empty. Deletes what an unfinished installation of a
-   * snapshot has left behind.
+   * Opens the state of a group. The state of a new group is empty. Deletes what an unfinished
+   * installation of a snapshot has left behind.
    *
    * @param format the format version of the machine's values
    */
@@ -75,7 +75,8 @@ public final class GroupStore {
   /**
    * Queues the changes of the entry at {@code index}.
    *
-   * @return the number of this write; the changes are readable once {@link #lastWritten} reaches this number
+   * @return the number of this write; the changes are readable once {@link #lastWritten} reaches
+   *     this number
    */
   public long commit(long index, GroupChanges changes) {
     if (index != appliedIndex + 1) {
@@ -85,7 +86,10 @@ public final class GroupStore {
     return commitUpTo(index, changes);
   }
 
-  /** Queues the changes of all entries up to {@code index}, as {@link #commit} does for a single entry. */
+  /**
+   * Queues the changes of all entries up to {@code index}, as {@link #commit} does for a single
+   * entry.
+   */
   public long commitUpTo(long index, GroupChanges changes) {
     Batch batch = changes.batch();
     putAppliedIndex(index, pointer.generation(), batch);
@@ -139,13 +143,18 @@ public final class GroupStore {
   /**
    * Begins to install a snapshot from another peer.
    *
-   * @param afterSwitch a function that {@link SnapshotWriter#finish} calls synchronously. The function receives a stage that completes when the snapshot has become the group's state. The function returns a stage that completes when the machine has read the new state.
+   * @param afterSwitch a function that {@link SnapshotWriter#finish} calls synchronously. The
+   *     function receives a stage that completes when the snapshot has become the group's state.
+   *     The function returns a stage that completes when the machine has read the new state.
    */
   public SnapshotWriter beginInstall(UnaryOperator<CompletionStage<Long>> afterSwitch) {
     return new SnapshotWriter(stage(), format, afterSwitch);
   }
 
-  /** Begins to write a new state that will replace the current state, see {@link StagedState}. Any state that was staged before is dropped. */
+  /**
+   * Begins to write a new state that will replace the current state, see {@link StagedState}. Any
+   * state that was staged before is dropped.
+   */
   public StagedState stage() {
     staged = new StagedState(this, group, pointer.generation() + 1, format);
     return staged;
@@ -161,7 +170,10 @@ public final class GroupStore {
     return store.write(batch, Durability.ORDERED);
   }
 
-  /** Returns a batch that deletes all generations (copies of the state, see {@link GroupKeys}) except the current generation. */
+  /**
+   * Returns a batch that deletes all generations (copies of the state, see {@link GroupKeys})
+   * except the current generation.
+   */
   Batch deletionOfOtherGenerations() {
     return new Batch()
         .deleteRange(

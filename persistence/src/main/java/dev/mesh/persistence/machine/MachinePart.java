@@ -19,10 +19,12 @@ public interface MachinePart {
   int number();
 
   /**
-   * Applies one command and returns its answer. The part adds its changes to {@code changes} either now or later in {@link #flush}. A damaged command gets an answer that says so.
+   * Applies one command and returns its answer. The part adds its changes to {@code changes} either
+   * now or later in {@link #flush}. A damaged command gets an answer that says so.
    *
    * @param changes the changes of the whole entry, including those of its earlier commands
-   * @throws IllegalStateException if this version does not know the command; the machine must then not be used again
+   * @throws IllegalStateException if this version does not know the command; the machine must then
+   *     not be used again
    */
   Bytes apply(Bytes command, GroupChanges changes);
 

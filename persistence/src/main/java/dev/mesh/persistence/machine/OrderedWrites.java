@@ -35,7 +35,10 @@ final class OrderedWrites {
     this.queue = queue;
   }
 
-  /** Queues a batch. Returns the number of this write. The batch is readable once {@link #lastWritten} reaches this number. */
+  /**
+   * Queues a batch. Returns the number of this write. The batch is readable once {@link
+   * #lastWritten} reaches this number.
+   */
   long submit(Batch batch) {
     long writeNumber;
     synchronized (this) {

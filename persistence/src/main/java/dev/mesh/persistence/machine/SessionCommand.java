@@ -30,7 +30,8 @@ sealed interface SessionCommand {
    * Answer}.
    *
    * @param sequence the number of this command in its session, counted from 1
-   * @param acknowledgedBelow a sequence number. The client has received the answers to all commands below this number, and will not send those commands again
+   * @param acknowledgedBelow a sequence number. The client has received the answers to all commands
+   *     below this number, and will not send those commands again
    */
   record Run(long session, long sequence, long acknowledgedBelow, Bytes command)
       implements SessionCommand {
@@ -91,7 +92,8 @@ sealed interface SessionCommand {
   /**
    * The answer to {@link Run}.
    *
-   * @param answer the answer of the part that applied the command; empty unless the status is {@link Status#DONE}
+   * @param answer the answer of the part that applied the command; empty unless the status is
+   *     {@link Status#DONE}
    */
   record Answer(Status status, Bytes answer) {
     Bytes encode() {

@@ -28,7 +28,10 @@ import java.util.function.Supplier;
  * No call blocks.
  */
 public final class SessionedLog implements ReplicatedLog {
-  /** The maximum number of commands that a session may send, counted from its oldest unanswered command. */
+  /**
+   * The maximum number of commands that a session may send, counted from its oldest unanswered
+   * command.
+   */
   private static final int WINDOW = SessionPart.MAX_ANSWERS;
 
   private final Supplier<ReplicatedLog> log;

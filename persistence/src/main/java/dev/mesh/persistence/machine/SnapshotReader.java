@@ -18,8 +18,10 @@ public final class SnapshotReader implements AutoCloseable {
 
   private static final int MAX_POSITIONS = 1024;
 
-  /** A call of {@link #seek} stops after about this many bytes, which take a millisecond to read. */
-  static final int MAX_SOUGHT_BYTES = 1 << 20;
+  /**
+   * A call of {@link #seek} stops after about this many bytes, which take a millisecond to read.
+   */
+  static final int MAX_SEEK_BYTES = 1 << 20;
 
   /**
    * A chunk of a snapshot.
@@ -59,8 +61,9 @@ public final class SnapshotReader implements AutoCloseable {
   }
 
   /**
-   * Looks for the chunk that begins at {@code offset}, in order to resume a transfer that another reader of the same state has begun. Stops after about 1 MiB, so that the
-   * thread is soon free for other work.
+   * Looks for the chunk that begins at {@code offset}, in order to resume a transfer that another
+   * reader of the same state has begun. Stops after about 1 MiB, so that the thread is soon free
+   * for other work.
    *
    * @param maxBytes the size of the chunks, as for {@link #read}
    * @return false if the search is not finished; call this method again
@@ -69,7 +72,7 @@ public final class SnapshotReader implements AutoCloseable {
     Long known = positions.floorKey(offset);
     long begin = known == null ? offset : known;
     long at = begin;
-    while (at < offset && at - begin < MAX_SOUGHT_BYTES) {
+    while (at < offset && at - begin < MAX_SEEK_BYTES) {
       Chunk skipped = read(at, maxBytes);
       at = skipped.last() ? offset : at + skipped.bytes().length();
     }
@@ -77,7 +80,8 @@ public final class SnapshotReader implements AutoCloseable {
   }
 
   /**
-   * Reads the chunk that begins at {@code offset}. The offset must be 0, the end of an earlier chunk, or an offset that {@link #seek} has found. The latest 1,024 chunks can be read again.
+   * Reads the chunk that begins at {@code offset}. The offset must be 0, the end of an earlier
+   * chunk, or an offset that {@link #seek} has found. The latest 1,024 chunks can be read again.
    *
    * @param maxBytes the largest size of the chunk, at least {@value #MIN_CHUNK_BYTES}
    * @throws IllegalArgumentException if no known chunk begins at {@code offset}; open a new

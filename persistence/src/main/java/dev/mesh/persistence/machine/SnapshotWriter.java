@@ -58,8 +58,9 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Writes a chunk into the {@link StagedState}. The returned stage completes when the chunk is readable; wait for that before writing the next chunk, so that only one chunk is held in memory. A chunk that was already staged is
-   * ignored.
+   * Writes a chunk into the {@link StagedState}. The returned stage completes when the chunk is
+   * readable; wait for that before writing the next chunk, so that only one chunk is held in
+   * memory. A chunk that was already staged is ignored.
    *
    * @throws SnapshotDamagedException if the chunk is damaged or leaves a gap
    */
@@ -159,8 +160,8 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Replaces the state of the machine with the snapshot, in one synced write. Until the returned stage
-   * completes, the machine must not be called.
+   * Replaces the state of the machine with the snapshot, in one synced write. Until the returned
+   * stage completes, the machine must not be called.
    *
    * @param metadata the metadata to store with the state, see {@link StateMachine#snapshotMetadata}
    * @return the index of the last entry that the snapshot contains

@@ -29,7 +29,8 @@ public final class StagedState {
   }
 
   /**
-   * Writes one key. If the write fails, the returned {@code CompletionStage} fails, and this staged state can no longer be used.
+   * Writes one key. If the write fails, the returned {@code CompletionStage} fails, and this staged
+   * state can no longer be used.
    *
    * @param key must not be empty
    */

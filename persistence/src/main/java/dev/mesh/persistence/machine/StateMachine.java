@@ -10,9 +10,11 @@ import java.util.concurrent.CompletionStage;
  * answers at every replica. Therefore a machine reads no clock, uses no random numbers and looks at
  * nothing but its own state.
  *
- * <p><b>Durability.</b> An entry's changes and the entry's index are written in one batch. The machine
- * queues this batch but does not wait for it. If a crash loses the batch, the replica applies the
- * entry again from the group's log. The entry is still in that log: all writes go through the same write-ahead log, so the crash also loses any later compaction of the group's log.
+ * <p><b>Durability.</b> An entry's changes and the entry's index are written in one batch. The
+ * machine queues this batch but does not wait for it. If a crash loses the batch, the replica
+ * applies the entry again from the group's log. The entry is still in that log: all writes go
+ * through the same write-ahead log, so the crash also loses any later compaction of the group's
+ * log.
  *
  * <p><b>Threads.</b> Only the group's actor calls a machine. The returned stages complete on other
  * threads. No call waits for the disk to sync.
@@ -29,9 +31,9 @@ public interface StateMachine {
   long appliedIndex();
 
   /**
-   * Returns the index of the last entry whose effect survives a crash. The log may be compacted up to this
-   * entry. The value never decreases. It equals {@link #appliedIndex} unless the machine stores its
-   * state only now and then.
+   * Returns the index of the last entry whose effect survives a crash. The log may be compacted up
+   * to this entry. The value never decreases. It equals {@link #appliedIndex} unless the machine
+   * stores its state only now and then.
    */
   default long storedIndex() {
     return appliedIndex();
@@ -64,7 +66,8 @@ public interface StateMachine {
   void advance(long index);
 
   /**
-   * Completes when there is room for the changes of another entry. Wait for this stage before calling {@link #apply}; otherwise changes pile up in memory.
+   * Completes when there is room for the changes of another entry. Wait for this stage before
+   * calling {@link #apply}; otherwise changes pile up in memory.
    */
   CompletionStage<Void> whenWritable();
 

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The base of state machines that store the changes of each entry as soon as the entry is applied. A partly applied entry is never stored: once an entry has failed, the machine applies no further entries.
+ * The base of state machines that store the changes of each entry as soon as the entry is applied.
+ * A partly applied entry is never stored: once an entry has failed, the machine applies no further
+ * entries.
  */
 public abstract class StoredMachine implements StateMachine {
   private final GroupStore store;

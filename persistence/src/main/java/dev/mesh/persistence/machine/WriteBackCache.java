@@ -17,7 +17,9 @@ public final class WriteBackCache {
   private static final class Row {
     final Bytes value; // null if the row was deleted
 
-    /** The number of the write that contains the value. Not known while the entry is being applied. */
+    /**
+     * The number of the write that contains the value. Not known while the entry is being applied.
+     */
     long writeNumber = Long.MAX_VALUE;
 
     Row(Bytes value) {
@@ -61,7 +63,8 @@ public final class WriteBackCache {
   }
 
   /**
-   * Notes that all changes since the last call are in the write numbered {@code writeNumber}. Drops the cached rows that are already readable in the store.
+   * Notes that all changes since the last call are in the write numbered {@code writeNumber}. Drops
+   * the cached rows that are already readable in the store.
    */
   public void onCommitted(long writeNumber) {
     if (changedKeys.isEmpty() && unwritten.isEmpty()) {

@@ -21,10 +21,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A group as it was at one commit index: its stored state, and the committed entries that have not been applied to that state yet.
+ * A group as it was at one commit index: its stored state, and the committed entries that have not
+ * been applied to that state yet.
  */
 public final class GroupCopy {
-  /** The Raft term of the restored log. The copy belongs to a new mesh, so terms start at 1 again. */
+  /**
+   * The Raft term of the restored log. The copy belongs to a new mesh, so terms start at 1 again.
+   */
   private static final long TERM = 1;
 
   private final StoreReader source;
@@ -65,7 +68,8 @@ public final class GroupCopy {
   /**
    * Writes the group into the store of {@code founder}, the only peer of a new mesh. Blocks.
    *
-   * @param firstCommands the payload of an entry that the new mesh applies after the copied entries and before any new entries
+   * @param firstCommands the payload of an entry that the new mesh applies after the copied entries
+   *     and before any new entries
    */
   public void restoreTo(Store target, PeerId founder, Optional<Bytes> firstCommands) {
     List<Entry> log = new ArrayList<>(entries.stream().map(GroupCopy::withoutOldMembers).toList());
@@ -74,7 +78,10 @@ public final class GroupCopy {
     writeReplica(target, founder, group, stateIndex, log);
   }
 
-  /** Creates a group that is not in the backup. Works like {@link #restoreTo}, but starts from an empty state. */
+  /**
+   * Creates a group that is not in the backup. Works like {@link #restoreTo}, but starts from an
+   * empty state.
+   */
   public static void create(Store target, PeerId founder, GroupId group, Bytes firstCommands) {
     writeReplica(
         target, founder, group, 0, List.of(new Entry(1, TERM, EntryType.COMMANDS, firstCommands)));

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * The findings of {@link LogInspector} about one group. If a problem ended the reading early, the
  * findings cover only the part before the problem.
  *
- * @param compacted the compaction point, where the log begins. If the log was never compacted, this point has index 0 and the replica's initial membership
+ * @param compacted the compaction point, where the log begins. If the log was never compacted, this
+ *     point has index 0 and the replica's initial membership
  * @param entries the entries after the compaction point
  * @param batches number of batches in the log
  * @param bytes size of the log on disk, before compression
@@ -46,12 +47,18 @@ public record GroupInspection(
     }
   }
 
-  /** Returns the index of the first entry, or the index after the compaction point if the log has no entries. */
+  /**
+   * Returns the index of the first entry, or the index after the compaction point if the log has no
+   * entries.
+   */
   public long firstIndex() {
     return entries.isEmpty() ? compacted.index() + 1 : entries.get(0).index();
   }
 
-  /** Returns the index of the last entry, or the index of the compaction point if the log has no entries. */
+  /**
+   * Returns the index of the last entry, or the index of the compaction point if the log has no
+   * entries.
+   */
   public long lastIndex() {
     return entries.isEmpty() ? compacted.index() : entries.get(entries.size() - 1).index();
   }

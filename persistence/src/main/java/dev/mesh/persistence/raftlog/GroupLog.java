@@ -68,7 +68,8 @@ final class GroupLog implements LogWriter {
 
   /**
    * Returns a write that deletes the oldest batches, as long as the snapshot at {@code mark} covers
-   * all their entries. Always keeps the batch numbered {@code markBatch}, because that batch contains the mark and a copy of the Raft term and vote.
+   * all their entries. Always keeps the batch numbered {@code markBatch}, because that batch
+   * contains the mark and a copy of the Raft term and vote.
    */
   private Batch dropFront(SnapshotMark mark, long markBatch) {
     while (onDisk.peekFirst().number() < markBatch

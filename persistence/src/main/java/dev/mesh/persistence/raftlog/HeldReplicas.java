@@ -138,9 +138,9 @@ public final class HeldReplicas {
 
   /**
    * Forgets which replicas were erased, by adding deletions to {@code batch}. This peer can then be
-   * a founder of those groups again. Use this only when permanently lost peers are removed from the mesh. Groups
-   * that have lost all replicas are then founded again, and the votes and acknowledgements of the
-   * old replicas no longer count.
+   * a founder of those groups again. Use this only when permanently lost peers are removed from the
+   * mesh. Groups that have lost all replicas are then founded again, and the votes and
+   * acknowledgements of the old replicas no longer count.
    */
   public static void forgetErased(StoreReader store, Batch batch) {
     read(store).erased().forEach(group -> batch.delete(Keyspace.META, key(group)));

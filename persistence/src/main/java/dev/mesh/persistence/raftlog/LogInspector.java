@@ -39,8 +39,8 @@ public final class LogInspector implements AutoCloseable {
   private final HeldReplicas.OnRecord onRecord;
 
   /**
-   * Decodes the commands in a log entry. Only the runtime module knows their format. May throw any exception
-   * if a payload is damaged.
+   * Decodes the commands in a log entry. Only the runtime module knows their format. May throw any
+   * exception if a payload is damaged.
    */
   public interface PayloadDecoder {
     /** Returns the commands in the payload of an entry. */
@@ -90,8 +90,9 @@ public final class LogInspector implements AutoCloseable {
   }
 
   /**
-   * Returns the groups in the store, in order. A group is included if it has a log, a machine state, or a record in {@link HeldReplicas}. Leaves out groups that are half erased: the next start completes the
-   * erasure.
+   * Returns the groups in the store, in order. A group is included if it has a log, a machine
+   * state, or a record in {@link HeldReplicas}. Leaves out groups that are half erased: the next
+   * start completes the erasure.
    */
   public List<GroupId> groups() {
     TreeSet<GroupId> groups = new TreeSet<>(onRecord.held().keySet());

@@ -46,7 +46,8 @@ public final class RaftLogStore {
   }
 
   /**
-   * Reads a group's log in order, and returns the writer that appends to the log. Blocks while reading.
+   * Reads a group's log in order, and returns the writer that appends to the log. Blocks while
+   * reading.
    *
    * @param fold receives every record; an exception from it ends the reading
    * @throws StoreException if the log has a gap, is damaged, or belongs to another mesh

@@ -9,7 +9,8 @@ import java.util.Optional;
 
 /**
  * Turns one write of a persistent actor into as few appends as possible. An append is at most as
- * large as the largest command that a group accepts, and never splits an atomic write. Not thread-safe.
+ * large as the largest command that a group accepts, and never splits an atomic write. Not
+ * thread-safe.
  */
 final class AppendBatch {
   /** The size of a command without its events, persistence id and writer id, rounded up. */
@@ -83,7 +84,10 @@ final class AppendBatch {
     return appends;
   }
 
-  /** Returns the rejected events at the end of the write. They are not part of any append, because no accepted event follows them. */
+  /**
+   * Returns the rejected events at the end of the write. They are not part of any append, because
+   * no accepted event follows them.
+   */
   Optional<RejectedEvents.Range> trailingRejections() {
     return placeholders == 0
         ? Optional.empty()

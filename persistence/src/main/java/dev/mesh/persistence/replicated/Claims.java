@@ -14,9 +14,9 @@ import org.apache.pekko.actor.Extension;
  * Pekko extension. Thread-safe.
  *
  * <p>When this cache is full, the least recently used claim is dropped. The next write of that
- * actor then claims its persistence id again; the check of sequence numbers still keeps stored events from being overwritten. Two
- * actors of one system with the same persistence id share a claim. Their appends differ only in the
- * writer id.
+ * actor then claims its persistence id again; the check of sequence numbers still keeps stored
+ * events from being overwritten. Two actors of one system with the same persistence id share a
+ * claim. Their appends differ only in the writer id.
  */
 final class Claims implements Extension {
   private static final int CAPACITY = 200_000;
@@ -25,7 +25,8 @@ final class Claims implements Extension {
    * The claim of a persistence id.
    *
    * @param epoch the fencing token that each change of the persistence id's data must carry
-   * @param index the log index of this actor system's last change; later reads must use a replica that has applied this index
+   * @param index the log index of this actor system's last change; later reads must use a replica
+   *     that has applied this index
    */
   record Claim(long epoch, long index) {
     private Claim newest(Claim other) {

@@ -19,8 +19,8 @@ import org.apache.pekko.serialization.SerializationExtension;
 
 /**
  * Reads the events of the replicated journal page by page, without fencing the actors that write
- * them. Each read takes a log index, {@code atLeast}, and any replica that has applied this index can answer. So a page may show
- * an older state than the previous page did. Thread-safe.
+ * them. Each read takes a log index, {@code atLeast}, and any replica that has applied this index
+ * can answer. So a page may show an older state than the previous page did. Thread-safe.
  */
 final class EventPages {
   private final JournalClient client;
@@ -112,7 +112,8 @@ final class EventPages {
   }
 
   /**
-   * Lists the persistence ids that have ever had an event, sorted, starting after the id {@code after}. An empty list means that there are no more ids.
+   * Lists the persistence ids that have ever had an event, sorted, starting after the id {@code
+   * after}. An empty list means that there are no more ids.
    */
   CompletionStage<List<String>> readIds(GroupId group, String after, int limit, long atLeast) {
     return client

@@ -5,7 +5,8 @@ import dev.mesh.protocols.Bytes;
 /**
  * The row at one sequence number: an event, or a placeholder for an event that the journal had to
  * reject. The placeholders keep the sequence numbers free of gaps, so that a gap always means a
- * lost event. The first byte says whether the row is an event or a placeholder. In the row of an event, the serialized event follows.
+ * lost event. The first byte says whether the row is an event or a placeholder. In the row of an
+ * event, the serialized event follows.
  */
 public final class EventRow {
   /** Stands in the place of a rejected event. */

@@ -15,8 +15,9 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Turns pages of events into streams. The next page is read when the stream has delivered the previous page. A live stream that has delivered everything looks for more events after a pause. The
- * pause doubles each time no event is found.
+ * Turns pages of events into streams. The next page is read when the stream has delivered the
+ * previous page. A live stream that has delivered everything looks for more events after a pause.
+ * The pause doubles each time no event is found.
  */
 final class EventStreams {
   /** Reads the page that follows a position. */

@@ -147,8 +147,8 @@ final class JournalClient {
   }
 
   /**
-   * Returns whether a call should be repeated. A call to an unavailable group is not repeated, because each
-   * waiting recovery blocks other recoveries of the actor system.
+   * Returns whether a call should be repeated. A call to an unavailable group is not repeated,
+   * because each waiting recovery blocks other recoveries of the actor system.
    */
   private static boolean isRetryable(Throwable failure) {
     return Failures.unwrap(failure) instanceof ReplicatedLogException known

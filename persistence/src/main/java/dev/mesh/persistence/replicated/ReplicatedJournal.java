@@ -28,8 +28,8 @@ import scala.jdk.javaapi.FutureConverters;
  * persistent actor fences all earlier writers of its persistence id: their writes fail from then
  * on.
  *
- * <p>If an event cannot be serialized or is too large, only the atomic write that contains the event is rejected. Any other
- * problem is a failure, which stops the persistent actor.
+ * <p>If an event cannot be serialized or is too large, only the atomic write that contains the
+ * event is rejected. Any other problem is a failure, which stops the persistent actor.
  */
 public final class ReplicatedJournal extends AsyncWriteJournal {
   private static final int PAGE_BYTES = 192 * 1024;

@@ -218,7 +218,10 @@ public final class ReplicatedReadJournal
         Slices.sliceOf(event.persistenceId()));
   }
 
-  /** Creates a stream for a current query. The stream includes everything that the group acknowledged before the stream was run. */
+  /**
+   * Creates a stream for a current query. The stream includes everything that the group
+   * acknowledged before the stream was run.
+   */
   private <T> Source<T, NotUsed> current(
       GroupId group, java.util.function.LongFunction<Source<T, NotUsed>> upTo) {
     Supplier<CompletionStage<Source<T, NotUsed>>> begin =

@@ -31,7 +31,8 @@ import scala.runtime.BoxedUnit;
 
 /**
  * The Pekko Persistence snapshot store {@code mesh.persistence.replicated.snapshot-store}. A
- * snapshot is stored in the same group as the actor's events. The snapshot is sent in parts, and becomes visible when the last part is stored.
+ * snapshot is stored in the same group as the actor's events. The snapshot is sent in parts, and
+ * becomes visible when the last part is stored.
  *
  * <p>Loading a snapshot is the first step of a recovery. Therefore loading begins by fencing all
  * earlier writers of the persistence id: their saves and deletions fail from then on.

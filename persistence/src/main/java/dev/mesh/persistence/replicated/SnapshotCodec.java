@@ -9,8 +9,10 @@ import org.apache.pekko.persistence.serialization.Snapshot;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Encodes snapshots. The encoding consists of the format version (1 byte), the snapshot, a flag that says whether metadata follows (1 byte), and the application's metadata. Snapshot and metadata are serialized in Pekko's {@link Snapshot} envelope,
- * which names the serializer and the manifest. Thread-safe.
+ * Encodes snapshots. The encoding consists of the format version (1 byte), the snapshot, a flag
+ * that says whether metadata follows (1 byte), and the application's metadata. Snapshot and
+ * metadata are serialized in Pekko's {@link Snapshot} envelope, which names the serializer and the
+ * manifest. Thread-safe.
  */
 final class SnapshotCodec {
   private static final int FORMAT = 1;

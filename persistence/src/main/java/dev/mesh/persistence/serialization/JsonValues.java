@@ -8,7 +8,10 @@ import java.io.IOException;
 
 /** Converts application objects to and from JSON. */
 public final class JsonValues {
-  /** The mapper uses all Jackson modules on the class path, such as the module for {@code java.time}. */
+  /**
+   * The mapper uses all Jackson modules on the class path, such as the module for {@code
+   * java.time}.
+   */
   private static final ObjectMapper MAPPER = JsonMapper.builder().findAndAddModules().build();
 
   private JsonValues() {}

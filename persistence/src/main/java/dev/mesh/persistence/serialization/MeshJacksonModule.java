@@ -19,8 +19,8 @@ import java.util.function.Function;
 /**
  * Tells Jackson how to read and write the basic types of {@code dev.mesh.protocols}, because that
  * module does not depend on Jackson. {@link PeerId} and {@link MeshId} are strings, {@link GroupId}
- * is a number, {@link Bytes} is binary; ids can also be map keys. This class is registered in {@code
- * pekko.serialization.jackson.jackson-modules}.
+ * is a number, {@link Bytes} is binary; ids can also be map keys. This class is registered in
+ * {@code pekko.serialization.jackson.jackson-modules}.
  */
 public final class MeshJacksonModule extends SimpleModule {
   private static final long serialVersionUID = 1L;

@@ -18,6 +18,7 @@
  * null}, 0 or an empty {@code Optional}, and Jackson skips components that it does not know. To
  * rename or remove a component of a persisted record, or to move its class, write a {@code
  * org.apache.pekko.serialization.jackson.JacksonMigration} and name it under {@code
- * pekko.serialization.jackson.migrations}. Messages have no migrations: for any change other than adding a component, define a new record.
+ * pekko.serialization.jackson.migrations}. Messages have no migrations: for any change other than
+ * adding a component, define a new record.
  */
 package dev.mesh.persistence.serialization;

@@ -12,15 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the free space on the disk that holds the data folder, and decides what to do when space runs out.
+ * Watches the free space on the disk that holds the data folder, and decides what to do when space
+ * runs out.
  *
  * <ul>
  *   <li>{@link #lowReason}: new work is refused while there is still room to finish the work in
  *       progress, including RocksDB's compactions.
  *   <li>{@link #canRetry}: a write that failed on a full disk is tried again. RocksDB keeps nothing
- *       of such a write, and resumes a few seconds after space becomes available. But if the write has left
- *       an incomplete record in the write-ahead log, the process must be restarted. A failed sync is never
- *       retried.
+ *       of such a write, and resumes a few seconds after space becomes available. But if the write
+ *       has left an incomplete record in the write-ahead log, the process must be restarted. A
+ *       failed sync is never retried.
  * </ul>
  */
 final class DiskSpace {

@@ -19,13 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes all waiting batches together and syncs once for all of them (group commit). Writes and their callbacks run in the order of the calls to {@link #submit}. The work runs on a dedicated thread, or on the
- * event loop that submits most writes. Using the event loop saves waking another thread.
+ * Writes all waiting batches together and syncs once for all of them (group commit). Writes and
+ * their callbacks run in the order of the calls to {@link #submit}. The work runs on a dedicated
+ * thread, or on the event loop that submits most writes. Using the event loop saves waking another
+ * thread.
  *
  * <p>The first failure stops all writing permanently: after a failed sync nobody knows what is on
- * disk, and a second sync may report success although the earlier data is lost (Rebello et al., "Can
- * Applications Recover from fsync Failures?", USENIX ATC 2020). The only exception is a full disk:
- * {@link DiskSpace#canRetry}.
+ * disk, and a second sync may report success although the earlier data is lost (Rebello et al.,
+ * "Can Applications Recover from fsync Failures?", USENIX ATC 2020). The only exception is a full
+ * disk: {@link DiskSpace#canRetry}.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
@@ -33,7 +35,9 @@ final class GroupCommit implements AutoCloseable {
   private static final int SYNCS_IN_AVERAGE = 10;
 
   /**
-   * Writes of at least this size run on the store's own thread. So much queued data means that the event loop is busy. For a busy loop, waking another thread costs less than waiting for the disk.
+   * Writes of at least this size run on the store's own thread. So much queued data means that the
+   * event loop is busy. For a busy loop, waking another thread costs less than waiting for the
+   * disk.
    */
   static final int LARGE_WRITE_BYTES = 2048;
 
@@ -90,7 +94,10 @@ final class GroupCommit implements AutoCloseable {
     preferred = executor.orElse(writer);
   }
 
-  /** Queues a write. After a failure or {@link #close}, the write is refused, and the callback gets an exception at once. */
+  /**
+   * Queues a write. After a failure or {@link #close}, the write is refused, and the callback gets
+   * an exception at once.
+   */
   void submit(Batch batch, Durability durability, WriteCallback callback) {
     StoreException refusal;
     boolean first = false;
@@ -115,8 +122,8 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Schedules the writing of the queued batches. Falls back to the store's own thread if the executor has shut
-   * down.
+   * Schedules the writing of the queued batches. Falls back to the store's own thread if the
+   * executor has shut down.
    */
   private void schedule() {
     Executor executor = budget.bytes() < LARGE_WRITE_BYTES ? preferred : writer;

@@ -3,8 +3,8 @@ package dev.mesh.persistence.store;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A separate set of keys in the store. Keys are compared as unsigned bytes. Each keyspace is a RocksDB column
- * family.
+ * A separate set of keys in the store. Keys are compared as unsigned bytes. Each keyspace is a
+ * RocksDB column family.
  */
 public enum Keyspace {
   /**

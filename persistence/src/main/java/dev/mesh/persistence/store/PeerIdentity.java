@@ -28,7 +28,8 @@ public final class PeerIdentity {
   }
 
   /**
-   * Returns the peer id that is stored in the data folder. If there is none, stores and returns the id from {@code whenNew}.
+   * Returns the peer id that is stored in the data folder. If there is none, stores and returns the
+   * id from {@code whenNew}.
    */
   public PeerId peerId(Supplier<PeerId> whenNew) {
     Optional<PeerId> known = peerId(store);

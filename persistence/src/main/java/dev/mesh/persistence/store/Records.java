@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The layout of every record on disk: one byte of format version, four bytes of CRC-32C over version
- * and payload, then the payload. Stateless.
+ * The layout of every record on disk: one byte of format version, four bytes of CRC-32C over
+ * version and payload, then the payload. Stateless.
  */
 public final class Records {
   /** Bytes before the payload. */
@@ -14,7 +14,8 @@ public final class Records {
   private Records() {}
 
   /**
-   * Returns an array-backed buffer for a record with {@code payloadSize} bytes of payload. The buffer is positioned at the start of the payload.
+   * Returns an array-backed buffer for a record with {@code payloadSize} bytes of payload. The
+   * buffer is positioned at the start of the payload.
    */
   public static ByteBuffer begin(int payloadSize) {
     return ByteBuffer.allocate(HEADER + payloadSize).position(HEADER);

@@ -59,7 +59,8 @@ final class RocksFiles implements Engine, AutoCloseable {
   }
 
   /**
-   * Opens the files without changing a byte. Reads also see data that so far exists only in the write-ahead log.
+   * Opens the files without changing a byte. Reads also see data that so far exists only in the
+   * write-ahead log.
    */
   static RocksFiles openReadOnly(Path folder, StoreSettings settings) {
     return open(

@@ -17,8 +17,9 @@ import java.util.function.UnaryOperator;
 import org.rocksdb.RocksDBException;
 
 /**
- * The peer's only store: a RocksDB database in the peer's data folder. The store is owned by the process, not by an actor system.
- * Thread-safe. Within a process, get shared stores from {@link OpenStores}.
+ * The peer's only store: a RocksDB database in the peer's data folder. The store is owned by the
+ * process, not by an actor system. Thread-safe. Within a process, get shared stores from {@link
+ * OpenStores}.
  *
  * <ul>
  *   <li>Concurrent writes are synced together: {@link GroupCommit}.
@@ -46,8 +47,9 @@ public final class Store implements StoreReader, AutoCloseable {
     /** The write is on disk: fdatasync has returned. */
     SYNCED,
     /**
-     * The write is readable and in the write-ahead log, but not synced: a crash of the machine may lose it. The
-     * next {@link #SYNCED} write also syncs it, because both writes are in the same log.
+     * The write is readable and in the write-ahead log, but not synced: a crash of the machine may
+     * lose it. The next {@link #SYNCED} write also syncs it, because both writes are in the same
+     * log.
      */
     ORDERED
   }
@@ -56,8 +58,8 @@ public final class Store implements StoreReader, AutoCloseable {
   @FunctionalInterface
   public interface WriteCallback {
     /**
-     * Runs once, on the thread that writes, or on the caller's thread if the write is refused at once.
-     * Must not block.
+     * Runs once, on the thread that writes, or on the caller's thread if the write is refused at
+     * once. Must not block.
      *
      * @param failure null if the write succeeded as its {@link Durability} promises
      */
@@ -215,7 +217,9 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Returns why new work should be refused; empty while there is room. There are two possible reasons: the disk is nearly full, or the queued writes take half of {@link StoreSettings#maxWaitingBytes}. The other half is reserved for work that has already begun.
+   * Returns why new work should be refused; empty while there is room. There are two possible
+   * reasons: the disk is nearly full, or the queued writes take half of {@link
+   * StoreSettings#maxWaitingBytes}. The other half is reserved for work that has already begun.
    */
   public Optional<String> busyReason() {
     return diskFullReason().or(budget::busyReason);
@@ -244,14 +248,17 @@ public final class Store implements StoreReader, AutoCloseable {
   }
 
   /**
-   * Returns the one object of {@code type} that belongs to this store. The first call creates the object with {@code create}. Two actor systems that use the same store can thus share an object that keeps their writes in order, such as the {@code EventLog}.
+   * Returns the one object of {@code type} that belongs to this store. The first call creates the
+   * object with {@code create}. Two actor systems that use the same store can thus share an object
+   * that keeps their writes in order, such as the {@code EventLog}.
    */
   public <T> T shared(Class<T> type, Function<Store, T> create) {
     return type.cast(shared.computeIfAbsent(type, it -> create.apply(this)));
   }
 
   /**
-   * Writes a batch and blocks until it is synced. Use this method at startup, and never in an actor.
+   * Writes a batch and blocks until it is synced. Use this method at startup, and never in an
+   * actor.
    *
    * @throws StoreException if the write fails
    */

@@ -7,7 +7,8 @@ import com.typesafe.config.ConfigException;
  * The limits of a store.
  *
  * @param cacheBytes memory for caching blocks of the store's files
- * @param writeBufferBytes size of the changes that each keyspace keeps in memory before it writes a sorted file
+ * @param writeBufferBytes size of the changes that each keyspace keeps in memory before it writes a
+ *     sorted file
  * @param maxLogBytes length of the write-ahead log at which older changes are moved to sorted files
  * @param maxWaitingBytes memory for writes that wait for the disk; new work is refused once half of
  *     this memory is used

@@ -1,5 +1,6 @@
 /**
- * The peer's store: one RocksDB database in the peer's data folder. All durable data is written to this database.
+ * The peer's store: one RocksDB database in the peer's data folder. All durable data is written to
+ * this database.
  *
  * <p>Begin with {@link dev.mesh.persistence.store.Store}. {@code GroupCommit} decides when a write
  * is synced and what happens when a write fails; {@code DiskSpace} and {@code WriteBudget} hold

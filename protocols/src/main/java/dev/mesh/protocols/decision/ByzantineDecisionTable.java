@@ -30,7 +30,8 @@ import java.util.stream.Stream;
  *   <li>An approved motion with a type triggers an action, so the threshold of such a motion must
  *       require the approval of f + 1 replicas.
  *   <li>A decision expires, or counts as delivered, only when f + 1 replicas say so.
- *   <li>Each proposer may fill only a fixed share of the table. Its old decisions are dropped to make room, and cannot be opened again.
+ *   <li>Each proposer may fill only a fixed share of the table. Its old decisions are dropped to
+ *       make room, and cannot be opened again.
  * </ul>
  */
 public final class ByzantineDecisionTable {
@@ -52,7 +53,9 @@ public final class ByzantineDecisionTable {
 
   private final ReplicaSet group;
 
-  /** The additional data of each decision, by id, in the order in which the decisions were proposed. */
+  /**
+   * The additional data of each decision, by id, in the order in which the decisions were proposed.
+   */
   private final Map<String, Kept> kept = new LinkedHashMap<>();
 
   /** For each proposer, the latest proposal time among its dropped decisions. */
@@ -139,14 +142,20 @@ public final class ByzantineDecisionTable {
             .allMatch(it -> Names.isValid(it, 80, "._-"));
   }
 
-  /** Returns whether the votes of the possible liars (all clients and f replicas) would be enough to meet the threshold. */
+  /**
+   * Returns whether the votes of the possible liars (all clients and f replicas) would be enough to
+   * meet the threshold.
+   */
   private boolean canBeCarriedByLiars(Motion motion) {
     long replicas = motion.voters().stream().map(PeerId::new).filter(group::contains).count();
     return motion.isCarriedBy(
         motion.voters().size() - replicas + Math.min(replicas, group.weakQuorum() - 1));
   }
 
-  /** Drops a proposer's oldest finished decisions until a new decision fits in the proposer's share of the table. Returns whether the new decision fits. */
+  /**
+   * Drops a proposer's oldest finished decisions until a new decision fits in the proposer's share
+   * of the table. Returns whether the new decision fits.
+   */
   private boolean makeRoom(String proposer, int bytes) {
     List<Kept> own = kept.values().stream().filter(it -> it.proposer().equals(proposer)).toList();
     long excess = own.stream().mapToLong(Kept::bytes).sum() + bytes - SHARE_BYTES;
@@ -184,7 +193,10 @@ public final class ByzantineDecisionTable {
         id, note.substring(0, Math.min(note.length(), MAX_NOTE_LENGTH)));
   }
 
-  /** Returns whether the table still waits for a replica to report a decision as expired or delivered. */
+  /**
+   * Returns whether the table still waits for a replica to report a decision as expired or
+   * delivered.
+   */
   public boolean awaits(PeerId replica, String id) {
     return kept.containsKey(id) && !kept.get(id).seconders().contains(replica.value());
   }

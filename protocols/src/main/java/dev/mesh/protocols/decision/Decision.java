@@ -125,7 +125,9 @@ public record Decision(
         motion, readVotes(motion, in), in.constant(Status.values()), in.i64(), in.optionalText());
   }
 
-  /** Writes two bytes for each voter, so that the binary form keeps its size when votes are added. */
+  /**
+   * Writes two bytes for each voter, so that the binary form keeps its size when votes are added.
+   */
   static void writeVotes(Motion motion, Map<String, Boolean> votes, BinaryWriter out) {
     motion
         .voters()

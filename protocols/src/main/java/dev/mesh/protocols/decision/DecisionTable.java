@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * The decisions that a group of peers replicates. The table works with any consensus protocol that
- * gives all replicas the same commands in the same order. A finished decision is kept until the table needs room for a new decision. Not thread-safe.
+ * gives all replicas the same commands in the same order. A finished decision is kept until the
+ * table needs room for a new decision. Not thread-safe.
  */
 public final class DecisionTable {
   static final int MAX_DECISIONS = 10_000;

@@ -22,8 +22,8 @@ import java.util.function.UnaryOperator;
  * peer that has received too few votes when counting ends treats the decision as expired, although
  * other peers may have reached an outcome.
  *
- * <p>After each input, the host stores the result of {@link #takeUnsaved} on disk. Only then may the host answer
- * callers, and spread the {@link #ownTallies}.
+ * <p>After each input, the host stores the result of {@link #takeUnsaved} on disk. Only then may
+ * the host answer callers, and spread the {@link #ownTallies}.
  */
 public final class GossipVoting {
   /**
@@ -82,8 +82,8 @@ public final class GossipVoting {
   }
 
   /**
-   * Casts a vote. Returns empty while the vote is being forwarded to the voter's teller; in that case, repeat the call after
-   * later inputs.
+   * Casts a vote. Returns empty while the vote is being forwarded to the voter's teller; in that
+   * case, repeat the call after later inputs.
    *
    * @param castAtMillis when this peer first received the vote
    */
@@ -106,7 +106,8 @@ public final class GossipVoting {
   }
 
   /**
-   * Merges the tally of another peer. Also accepts each forwarded vote in that tally if this peer is the voter's teller.
+   * Merges the tally of another peer. Also accepts each forwarded vote in that tally if this peer
+   * is the voter's teller.
    */
   public void receive(Tally other, long nowMillis) {
     Decision theirs = other.decision();
@@ -129,7 +130,10 @@ public final class GossipVoting {
             });
   }
 
-  /** Records that an approved decision was passed to its handler. The {@code note} must be ASCII text. */
+  /**
+   * Records that an approved decision was passed to its handler. The {@code note} must be ASCII
+   * text.
+   */
   public void delivered(String id, String note) {
     update(
         id, decision -> decision.delivered(note.substring(0, Math.min(note.length(), MAX_NOTE))));

@@ -11,7 +11,10 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A collection of decisions, indexed by id and ordered by their latest changes. Each change gets the next revision number. */
+/**
+ * A collection of decisions, indexed by id and ordered by their latest changes. Each change gets
+ * the next revision number.
+ */
 final class KeptDecisions {
   private static final int PAGE_BYTES = 128 * 1024;
 

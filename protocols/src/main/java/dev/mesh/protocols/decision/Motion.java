@@ -28,8 +28,8 @@ public record Motion(
   }
 
   /**
-   * Returns whether this number of approvals meets the threshold. The share of approving voters is rounded to two decimals, so
-   * 2 of 3 meets 0.67. A threshold of 1 always requires all voters.
+   * Returns whether this number of approvals meets the threshold. The share of approving voters is
+   * rounded to two decimals, so 2 of 3 meets 0.67. A threshold of 1 always requires all voters.
    */
   boolean isCarriedBy(long approvals) {
     return threshold == 1

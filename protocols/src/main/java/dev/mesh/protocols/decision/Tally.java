@@ -11,13 +11,14 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * One peer's knowledge of a decision that is reached by {@link GossipVoting}. Peers spread their tallies, and merge those of
- * others.
+ * One peer's knowledge of a decision that is reached by {@link GossipVoting}. Peers spread their
+ * tallies, and merge those of others.
  *
  * @param tellers for each voter, in order, the only peer that may accept the voter's vote
  * @param closesAtMillis when counting ends: the deadline plus the time that gossip needs to reach
  *     all peers (the spreading time)
- * @param forwarded the votes that this peer has received and forwards, because another peer is their teller
+ * @param forwarded the votes that this peer has received and forwards, because another peer is
+ *     their teller
  */
 public record Tally(
     Decision decision, List<PeerId> tellers, long closesAtMillis, Map<String, Boolean> forwarded) {
@@ -25,7 +26,8 @@ public record Tally(
   static final long RETENTION_MILLIS = 600_000;
 
   /**
-   * Returns the first tally of a motion. A voter that is a peer is its own teller. The teller of an agent is the peer that owns the agent's name on the hash ring.
+   * Returns the first tally of a motion. A voter that is a peer is its own teller. The teller of an
+   * agent is the peer that owns the agent's name on the hash ring.
    *
    * @param peers all registered peers
    * @param ring the peers that can be tellers for agents; at least one

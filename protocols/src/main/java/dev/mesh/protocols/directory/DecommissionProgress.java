@@ -14,7 +14,8 @@ import java.util.Set;
 
 /**
  * Tells a leaving peer whether waiting still helps. A leaving peer waits until other peers have
- * taken over its replicas. That never happens if too many of the others have failed; the peer then stops, but stays registered.
+ * taken over its replicas. That never happens if too many of the others have failed; the peer then
+ * stops, but stays registered.
  *
  * <p>The answer agrees with what {@link ReplicaPlan} will do, provided that no peer joins, fails or
  * returns in the meantime.

@@ -64,7 +64,10 @@ public record Directory(
     ACTIVE,
     /** The peer holds replicas but gets no new tasks. */
     DRAINING,
-    /** The peer gets no new replicas or tasks. It is removed once other peers have taken over its replicas. */
+    /**
+     * The peer gets no new replicas or tasks. It is removed once other peers have taken over its
+     * replicas.
+     */
     LEAVING
   }
 
@@ -78,8 +81,8 @@ public record Directory(
   public record GroupEntry(String name, Membership members, long membersIndex) {}
 
   /**
-   * The zone of witnesses. A witness runs no tasks, holds replicas only where a group needs the witness for a majority,
-   * and leads a group only until another peer can take over.
+   * The zone of witnesses. A witness runs no tasks, holds replicas only where a group needs the
+   * witness for a majority, and leads a group only until another peer can take over.
    */
   public static final String WITNESS_ZONE = "witness";
 
@@ -112,7 +115,8 @@ public record Directory(
   }
 
   /**
-   * Returns the directory after an operator has made the mesh forget lost peers. If a group has lost all its voters, they stay listed until group 0 restarts the group, empty, on other peers.
+   * Returns the directory after an operator has made the mesh forget lost peers. If a group has
+   * lost all its voters, they stay listed until group 0 restarts the group, empty, on other peers.
    */
   public Directory afterLossOf(Collection<PeerId> forgotten) {
     SortedMap<PeerId, PeerEntry> left = new TreeMap<>(peers);
@@ -131,8 +135,9 @@ public record Directory(
   }
 
   /**
-   * Returns why {@code peer} must not vote or acknowledge entries; empty if it may. There are two possible reasons: the peer has been replaced by another peer, or its data folder is an older copy that lacks acknowledged votes and
-   * entries.
+   * Returns why {@code peer} must not vote or acknowledge entries; empty if it may. There are two
+   * possible reasons: the peer has been replaced by another peer, or its data folder is an older
+   * copy that lacks acknowledged votes and entries.
    *
    * @param stamp the current stamp of the peer's folder
    */

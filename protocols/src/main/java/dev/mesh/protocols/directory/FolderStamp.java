@@ -8,14 +8,14 @@ import java.util.OptionalLong;
 
 /**
  * Detects that a peer runs on an older copy of its data folder, such as a restored backup. An older
- * copy lacks votes and entries that the peer has acknowledged since the copy was made, so the peer must not take part
- * in Raft groups.
+ * copy lacks votes and entries that the peer has acknowledged since the copy was made, so the peer
+ * must not take part in Raft groups.
  *
  * <p>Each folder has a stamp, a number that grows at every start and then at intervals. A new stamp
  * is written to the folder first and recorded in the {@link Directory} second, so a crash between
- * the two does not make a good folder look old. At start, the peer asks the directory to record the stamp found in the folder.
- * If the directory (group 0) has a later stamp, it refuses the older one, and {@link
- * Directory#objection} makes all other peers ignore this peer.
+ * the two does not make a good folder look old. At start, the peer asks the directory to record the
+ * stamp found in the folder. If the directory (group 0) has a later stamp, it refuses the older
+ * one, and {@link Directory#objection} makes all other peers ignore this peer.
  *
  * <p>A copy is not detected if it already contains the last recorded stamp.
  *
@@ -49,9 +49,9 @@ public final class FolderStamp {
   }
 
   /**
-   * Returns the stamp to write to the folder and then to record in the directory; empty if none is due. The caller
-   * reports the outcome with {@link #onRecorded} or {@link #onNoAnswer}; until then, no other stamp
-   * is due.
+   * Returns the stamp to write to the folder and then to record in the directory; empty if none is
+   * due. The caller reports the outcome with {@link #onRecorded} or {@link #onNoAnswer}; until
+   * then, no other stamp is due.
    *
    * @param directory the latest directory that this peer knows
    */

@@ -14,7 +14,9 @@ import java.util.Optional;
  * @param replica the peer that holds this replica
  * @param role the replica's role in {@code term}
  * @param leader the leader that this replica knows, if any
- * @param followers the status of each other member, if this replica is the leader. The map is filled only on request; it is empty in the frequent status updates that a replica publishes by itself
+ * @param followers the status of each other member, if this replica is the leader. The map is
+ *     filled only on request; it is empty in the frequent status updates that a replica publishes
+ *     by itself
  */
 public record GroupStatus(
     GroupId group,
@@ -33,7 +35,8 @@ public record GroupStatus(
    * The latest configuration in the replica's log.
    *
    * @param index the configuration's index in the log; 0 for the group's first one
-   * @param committed whether the configuration is committed; until then the leader refuses another change
+   * @param committed whether the configuration is committed; until then the leader refuses another
+   *     change
    */
   public record Configuration(Membership members, long index, boolean committed) {}
 

@@ -11,8 +11,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The directory of a new mesh, before group 0 has committed anything. It depends only on the founders' ids and on {@link Directory#slicedGroups}, so all founders compute the same directory. Zones and
- * addresses are not known yet.
+ * The directory of a new mesh, before group 0 has committed anything. It depends only on the
+ * founders' ids and on {@link Directory#slicedGroups}, so all founders compute the same directory.
+ * Zones and addresses are not known yet.
  */
 public final class InitialDirectory {
   private static final String UNKNOWN = "";

@@ -27,8 +27,10 @@ import java.util.stream.Collectors;
  * <p>The rules, and where they are:
  *
  * <ul>
- *   <li><b>Which peers should hold a group</b> ({@link #targetReplicas}): the {@link Ring} decides. A lost peer (unreachable for a long time) keeps its replica until another peer can take the replica over, so that any majority of
- *       the registered peers has all data. A short absence moves nothing.
+ *   <li><b>Which peers should hold a group</b> ({@link #targetReplicas}): the {@link Ring} decides.
+ *       A lost peer (unreachable for a long time) keeps its replica until another peer can take the
+ *       replica over, so that any majority of the registered peers has all data. A short absence
+ *       moves nothing.
  *   <li><b>Copy first, then remove</b> ({@code step}). A move does not reduce the number of copies,
  *       with one exception: a leaving peer does not wait for a target peer that is unreachable.
  *   <li><b>One change at a time</b> in each group, and a limited number of concurrent copy
@@ -36,7 +38,8 @@ import java.util.stream.Collectors;
  *       network.
  *   <li><b>Never lose the quorum</b> ({@code ifQuorumRemains}). After a step, a majority of the
  *       voters must be reachable and up to date.
- *   <li><b>A leader transfers the leadership</b> before its replica is removed ({@code shrink}). In the end, the first target peer leads the group.
+ *   <li><b>A leader transfers the leadership</b> before its replica is removed ({@code shrink}). In
+ *       the end, the first target peer leads the group.
  * </ul>
  *
  * <p>Immutable.
@@ -235,7 +238,10 @@ public final class ReplicaPlan {
         .flatMap(step -> ifQuorumRemains(step, status));
   }
 
-  /** Removes a surplus voter: lost voters first, and the leader last, after it has transferred the leadership. */
+  /**
+   * Removes a surplus voter: lost voters first, and the leader last, after it has transferred the
+   * leadership.
+   */
   private Optional<ReplicaStep> shrink(
       GroupStatus status, List<PeerId> target, Predicate<PeerId> isSurplus) {
     return status.members().voters().stream()
@@ -250,7 +256,10 @@ public final class ReplicaPlan {
                     : ifQuorumRemains(new ReplicaStep.RemoveVoter(voter), status));
   }
 
-  /** Transfers the leadership to the first candidate that is reachable, has caught up and is not the current leader. */
+  /**
+   * Transfers the leadership to the first candidate that is reachable, has caught up and is not the
+   * current leader.
+   */
   private Optional<ReplicaStep> transferLeadership(GroupStatus status, List<PeerId> candidates) {
     return candidates.stream()
         .filter(peer -> status.isCaughtUp(peer) && reachable.contains(peer))
@@ -259,7 +268,10 @@ public final class ReplicaPlan {
         .map(ReplicaStep.TransferLeadership::new);
   }
 
-  /** Returns the step if a majority of the resulting voters is reachable and up to date; empty otherwise. */
+  /**
+   * Returns the step if a majority of the resulting voters is reachable and up to date; empty
+   * otherwise.
+   */
   private Optional<ReplicaStep> ifQuorumRemains(ReplicaStep.Reconfigure step, GroupStatus status) {
     List<PeerId> voters = step.after(status.members()).voters();
     int upToDate =

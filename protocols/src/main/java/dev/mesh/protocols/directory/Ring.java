@@ -18,7 +18,10 @@ import java.util.stream.Stream;
  * Copies of a key go to different zones if there are enough zones. Immutable.
  */
 public final class Ring {
-  /** The number of virtual nodes of a peer. With 128, the peers' shares of the keys differ by about a tenth. */
+  /**
+   * The number of virtual nodes of a peer. With 128, the peers' shares of the keys differ by about
+   * a tenth.
+   */
   public static final int DEFAULT_VIRTUAL_NODES = 128;
 
   private final Map<PeerId, String> zones;
@@ -95,7 +98,10 @@ public final class Ring {
     return IntStream.range(0, size).mapToObj(i -> points.get((first + i) % size).peer()).distinct();
   }
 
-  /** Returns the index of the first point at or after {@code hash}; the number of points if there is no such point. */
+  /**
+   * Returns the index of the first point at or after {@code hash}; the number of points if there is
+   * no such point.
+   */
   private int firstAtOrAfter(long hash) {
     int low = 0;
     int high = points.size();

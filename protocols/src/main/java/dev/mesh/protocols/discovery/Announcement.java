@@ -8,7 +8,8 @@ import java.util.Optional;
  *
  * @param expect how many founders the peer waits for; 0 if it only joins an existing mesh
  * @param candidate the founding set that the peer would choose now
- * @param promise the set of peers with which the peer has promised to found a mesh; announced only after the promise is on disk
+ * @param promise the set of peers with which the peer has promised to found a mesh; announced only
+ *     after the promise is on disk
  * @param mesh the mesh that the peer belongs to; announced only after it is stored on disk
  */
 public record Announcement(

@@ -14,19 +14,26 @@ import java.util.TreeSet;
  * all other peers join it.
  *
  * <ul>
- *   <li><b>One promise</b>: a peer promises to found the mesh with one set of peers, the {@link FoundingSet}. The peer stores this promise on disk and never makes another. A mesh is founded when all members of a set have made their promise to that set. So the
- *       founders of two meshes never overlap: four peers that expect three cannot found two meshes.
+ *   <li><b>One promise</b>: a peer promises to found the mesh with one set of peers, the {@link
+ *       FoundingSet}. The peer stores this promise on disk and never makes another. A mesh is
+ *       founded when all members of a set have made their promise to that set. So the founders of
+ *       two meshes never overlap: four peers that expect three cannot found two meshes.
  *   <li><b>Order of promises</b> ({@code mayPromise}): peers promise in the order of their ids, so
- *       that promises never block each other, like locks that are always taken in one order. In a set, the member with the lowest id promises when all other members announce that set as their candidate. Each other member promises after all members with lower ids have promised.
- *   <li><b>Joining</b> ({@code join}): a peer that has made no promise joins the founded mesh. So does a peer that has made its promise to a different set, if that set shares a member with the
- *       founders. Such a set can never be completed, because the shared member has made its only promise to the founders.
+ *       that promises never block each other, like locks that are always taken in one order. In a
+ *       set, the member with the lowest id promises when all other members announce that set as
+ *       their candidate. Each other member promises after all members with lower ids have promised.
+ *   <li><b>Joining</b> ({@code join}): a peer that has made no promise joins the founded mesh. So
+ *       does a peer that has made its promise to a different set, if that set shares a member with
+ *       the founders. Such a set can never be completed, because the shared member has made its
+ *       only promise to the founders.
  * </ul>
  *
  * <p>Not thread-safe. Remembers the announcements of at most {@value #MAX_HEARD} peers.
  */
 public final class Bootstrap {
   /**
-   * The maximum number of peers whose announcements are remembered. Further peers are ignored until a remembered peer falls silent.
+   * The maximum number of peers whose announcements are remembered. Further peers are ignored until
+   * a remembered peer falls silent.
    */
   public static final int MAX_HEARD = 256;
 
@@ -77,19 +84,25 @@ public final class Bootstrap {
   private final RecentlyLogged logged = new RecentlyLogged();
   private final List<Effect> effects = new ArrayList<>();
 
-  /** This peer's promise, which never changes once it is made. It is on disk if {@link #promiseStored} is true. */
+  /**
+   * This peer's promise, which never changes once it is made. It is on disk if {@link
+   * #promiseStored} is true.
+   */
   private Optional<FoundingSet> promise;
 
   private boolean promiseStored;
 
-  /** This peer's mesh, which never changes once it is set. It is on disk if {@link #meshStored} is true. */
+  /**
+   * This peer's mesh, which never changes once it is set. It is on disk if {@link #meshStored} is
+   * true.
+   */
   private Optional<FoundedMesh> mesh;
 
   private boolean meshStored;
 
   /**
-   * Whether this peer is a founder of a mesh, but its promise is missing from its data folder. Such a peer must never make another
-   * promise.
+   * Whether this peer is a founder of a mesh, but its promise is missing from its data folder. Such
+   * a peer must never make another promise.
    */
   private boolean hasLostPromise;
 
@@ -210,7 +223,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns whether the announcement is outdated: it carries no promise, although the sender is known to have made one. A promise is never taken back.
+   * Returns whether the announcement is outdated: it carries no promise, although the sender is
+   * known to have made one. A promise is never taken back.
    */
   private boolean isOvertaken(Announcement announcement) {
     return announcement.promise().isEmpty()
@@ -295,10 +309,10 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the set to found a mesh with. If other peers have already made promises to sets
-   * that include this peer, chooses the lowest of these sets. Otherwise chooses the free peers
-   * (those without a promise) with the lowest ids. Empty if too few peers are free, if other peers
-   * are completing a set that excludes this peer, or if this peer has lost an earlier promise.
+   * Returns the set to found a mesh with. If other peers have already made promises to sets that
+   * include this peer, chooses the lowest of these sets. Otherwise chooses the free peers (those
+   * without a promise) with the lowest ids. Empty if too few peers are free, if other peers are
+   * completing a set that excludes this peer, or if this peer has lost an earlier promise.
    */
   private Optional<FoundingSet> chooseCandidate() {
     if (expect == 0 || hasLostPromise) {

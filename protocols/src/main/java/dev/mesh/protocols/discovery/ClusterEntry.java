@@ -23,11 +23,13 @@ import java.util.TreeSet;
  *   <li><b>Wait</b>: a peer stays outside while it is not on the majority side ({@link
  *       dev.mesh.protocols.partition.PartitionJudge}), because that side would remove it again.
  *   <li><b>Join</b>: if another peer is in a cluster, this peer joins through that peer.
- *   <li><b>Form</b>: if no peer is in a cluster, all vote for the registered peer with the lowest id on the
- *       majority side. A peer forms the cluster when a majority has voted for it. A peer that
- *       changes its vote abstains first, until other peers no longer count the old vote. By then, the abstaining peer has heard of any cluster that was formed with the old vote.
- *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better (usually larger) cluster exists without this peer, the actor system is replaced. The new system joins the better
- *       cluster.
+ *   <li><b>Form</b>: if no peer is in a cluster, all vote for the registered peer with the lowest
+ *       id on the majority side. A peer forms the cluster when a majority has voted for it. A peer
+ *       that changes its vote abstains first, until other peers no longer count the old vote. By
+ *       then, the abstaining peer has heard of any cluster that was formed with the old vote.
+ *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better (usually
+ *       larger) cluster exists without this peer, the actor system is replaced. The new system
+ *       joins the better cluster.
  * </ul>
  */
 final class ClusterEntry {
@@ -98,8 +100,9 @@ final class ClusterEntry {
   }
 
   /**
-   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits any other peer whose last hello reports a cluster without this peer. In that case,
-   * the local view still shows an earlier run of the other peer.
+   * Returns the reachable registered peers in this peer's cluster, including this peer. Omits any
+   * other peer whose last hello reports a cluster without this peer. In that case, the local view
+   * still shows an earlier run of the other peer.
    */
   private List<PeerId> clusterMates() {
     Set<PeerId> mates = new HashSet<>(cluster.reachable());
@@ -141,7 +144,9 @@ final class ClusterEntry {
   }
 
   /**
-   * Replaces the local actor system, because the system at {@code address} has removed this peer. If this peer's cluster has a majority, the removal is ignored, because the other system is on the minority side.
+   * Replaces the local actor system, because the system at {@code address} has removed this peer.
+   * If this peer's cluster has a majority, the removal is ignored, because the other system is on
+   * the minority side.
    */
   List<Effect> leaveAfterQuarantine(String address) {
     return mesh.isEmpty() || isSettled()
@@ -242,7 +247,7 @@ final class ClusterEntry {
     Optional<Hello> better =
         hellosOfMesh().stream()
             .filter(this::isInOtherCluster)
-            .filter(hello -> outdoes(hello.cluster().registered(), own))
+            .filter(hello -> isBetterThan(hello.cluster().registered(), own))
             .findFirst();
     if (better.isEmpty()) {
       outdoneSinceMillis = OptionalLong.empty();
@@ -268,7 +273,7 @@ final class ClusterEntry {
    * no majority. The cluster with more registered peers is better; if both have the same number,
    * the cluster that comes first in the order of {@link FoundingSet} is better.
    */
-  private boolean outdoes(List<PeerId> other, List<PeerId> own) {
+  private boolean isBetterThan(List<PeerId> other, List<PeerId> own) {
     if (other.isEmpty() || isMajority(other) || other.size() != own.size()) {
       return other.size() > own.size();
     }

@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The peers to which this peer can send a {@link Hello}, and the last hello received from each. Holds at most {@value
- * #MAX} contacts. At that limit, a new contact replaces a silent contact that is not protected (see {@link #add}). If there is no such contact, the new contact is dropped.
+ * The peers to which this peer can send a {@link Hello}, and the last hello received from each.
+ * Holds at most {@value #MAX} contacts. At that limit, a new contact replaces a silent contact that
+ * is not protected (see {@link #add}). If there is no such contact, the new contact is dropped.
  */
 final class Contacts {
   static final int MAX = 1024;
@@ -73,7 +74,8 @@ final class Contacts {
   }
 
   /**
-   * Stores a contact's latest hello. Returns false if the sender is unknown or has restarted since it sent the hello.
+   * Stores a contact's latest hello. Returns false if the sender is unknown or has restarted since
+   * it sent the hello.
    */
   boolean receive(Hello hello, long nowMillis) {
     Contact latest = known.get(hello.sender().peer());

@@ -51,7 +51,8 @@ public final class Discovery {
     record ClusterChanged(long nowMillis, ClusterView view) implements Input {}
 
     /**
-     * The {@link dev.mesh.protocols.partition.PartitionJudge} has decided on which side of a partition this peer is.
+     * The {@link dev.mesh.protocols.partition.PartitionJudge} has decided on which side of a
+     * partition this peer is.
      *
      * @param side the registered peers that all hear each other
      */
@@ -60,7 +61,8 @@ public final class Discovery {
     /**
      * The mesh has registered these peers.
      *
-     * @param peers the registered peers; empty while they are unknown, in which case the founders count as registered
+     * @param peers the registered peers; empty while they are unknown, in which case the founders
+     *     count as registered
      */
     record RegistryChanged(Set<PeerId> peers) implements Input {}
 
@@ -75,7 +77,10 @@ public final class Discovery {
     /** Give the announcement of another peer to {@link Bootstrap}. */
     record DeliverAnnouncement(Announcement announcement) implements Effect {}
 
-    /** Store the contact for the next start of this peer. The contact is new, or its peer has restarted. */
+    /**
+     * Store the contact for the next start of this peer. The contact is new, or its peer has
+     * restarted.
+     */
     record ContactLearned(Contact contact) implements Effect {}
 
     /** Form a cluster with this peer as its first member. */

@@ -7,7 +7,8 @@ import java.util.List;
  *
  * @param meshName the name of the sender's mesh, which must be the same as the receiver's
  * @param protocolVersion the sender's protocol version, which must be the same as the receiver's
- * @param wantsAnswer whether the receiver must send a hello back at once; always false in such an answer
+ * @param wantsAnswer whether the receiver must send a hello back at once; always false in such an
+ *     answer
  * @param announcement the sender's progress in founding a mesh
  * @param cluster the cluster that the sender belongs to
  * @param contacts some peers that the sender knows, at most {@value #MAX_CONTACTS}

@@ -1,5 +1,6 @@
 /**
- * How peers find each other, found a mesh and enter its cluster. Three state machines work together:
+ * How peers find each other, found a mesh and enter its cluster. Three state machines work
+ * together:
  *
  * <ul>
  *   <li>{@link dev.mesh.protocols.discovery.Discovery} greets contacts, learns of more contacts and

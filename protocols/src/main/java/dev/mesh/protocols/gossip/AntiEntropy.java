@@ -22,7 +22,9 @@ import java.util.Set;
  *   <li>One peer sends the hashes of its two trees ({@link Summary}).
  *   <li>Where the hashes differ, the peers answer each other with the hashes of the level below
  *       ({@link Branches}) until few items are left.
- *   <li>Then one peer lists the versions of its items ({@link Buckets}). The other peer sends the items that are newer in its own state ({@link Updates}), and asks for the items that are older or missing there ({@link Request}).
+ *   <li>Then one peer lists the versions of its items ({@link Buckets}). The other peer sends the
+ *       items that are newer in its own state ({@link Updates}), and asks for the items that are
+ *       older or missing there ({@link Request}).
  * </ol>
  */
 final class AntiEntropy {

@@ -110,7 +110,8 @@ final class AppEntries {
   }
 
   /**
-   * Returns the grave that supersedes an entry received from another peer; empty if there is no such grave.
+   * Returns the grave that supersedes an entry received from another peer; empty if there is no
+   * such grave.
    */
   Optional<AppEntry> newerGrave(AppEntry received) {
     return Optional.ofNullable(graves.get(received.key()))

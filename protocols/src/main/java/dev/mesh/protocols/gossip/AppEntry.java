@@ -7,9 +7,9 @@ import java.util.Optional;
 /**
  * An entry that an application has published, or the tombstone of a deleted entry.
  *
- * @param stamp the version and the writer. The version's counter is the writer's clock in milliseconds, but always greater than
- *     the last counter that the writer has seen for this key (a hybrid logical clock, Kulkarni et al.
- *     2014)
+ * @param stamp the version and the writer. The version's counter is the writer's clock in
+ *     milliseconds, but always greater than the last counter that the writer has seen for this key
+ *     (a hybrid logical clock, Kulkarni et al. 2014)
  * @param value empty for a tombstone
  */
 public record AppEntry(String key, Stamp stamp, Optional<Bytes> value) implements GossipItem {

@@ -6,7 +6,8 @@ import java.util.Optional;
 /**
  * The limits of what applications publish by gossip. All peers of a mesh use {@link #DEFAULT}.
  *
- * @param maxEntries the maximum number of entries that a peer holds, including tombstones; at this limit, a peer refuses new local entries and ignores new entries from other peers
+ * @param maxEntries the maximum number of entries that a peer holds, including tombstones; at this
+ *     limit, a peer refuses new local entries and ignores new entries from other peers
  * @param maxKeyBytes the longest key, in bytes of UTF-8
  * @param maxValueBytes the largest value, in bytes
  * @param tombstoneMillis how long a deletion spreads; {@link AppEntries} explains how to choose it

@@ -56,7 +56,9 @@ public final class Gossip {
     record PeerKnown(PeerId peer) implements Input {}
 
     /**
-     * The current set of registered peers. Unregistered peers still get answers, but they are not chosen as partners, and they do not delay the clean-up of deleted entries. While the set is empty, every known peer counts as registered.
+     * The current set of registered peers. Unregistered peers still get answers, but they are not
+     * chosen as partners, and they do not delay the clean-up of deleted entries. While the set is
+     * empty, every known peer counts as registered.
      */
     record Registered(Set<PeerId> peers) implements Input {
       public Registered {
@@ -118,7 +120,10 @@ public final class Gossip {
 
   private long round;
 
-  /** The last round in which this peer noticed a change of the facts, the entries or the set of failed peers. */
+  /**
+   * The last round in which this peer noticed a change of the facts, the entries or the set of
+   * failed peers.
+   */
   private long newsRound;
 
   /** The facts and entries of the last round, to notice changes. */
@@ -186,7 +191,10 @@ public final class Gossip {
     return List.copyOf(effects);
   }
 
-  /** Returns the facts of all known peers. This peer is included once it has published its own facts. */
+  /**
+   * Returns the facts of all known peers. This peer is included once it has published its own
+   * facts.
+   */
   public HashTree<PeerFacts> peers() {
     return state.facts();
   }

@@ -86,7 +86,9 @@ final class GossipPartners {
     return unreachable.stream().noneMatch(this::isRegistered);
   }
 
-  /** Returns the number of registered peers other than this peer, whether they are reachable or not. */
+  /**
+   * Returns the number of registered peers other than this peer, whether they are reachable or not.
+   */
   int size(HashTree<PeerFacts> facts) {
     if (!registered.isEmpty()) {
       return registered.contains(self) ? registered.size() - 1 : registered.size();
@@ -134,7 +136,10 @@ final class GossipPartners {
     return !unreachable.contains(peer) && isRegistered(peer);
   }
 
-  /** Returns one random unreachable peer, if there is any. Contacting that peer shows whether a partition has healed. */
+  /**
+   * Returns one random unreachable peer, if there is any. Contacting that peer shows whether a
+   * partition has healed.
+   */
   List<PeerId> sampleUnreachable(RandomSource random) {
     return random.sample(unreachable.stream().filter(this::isRegistered).toList(), 1);
   }

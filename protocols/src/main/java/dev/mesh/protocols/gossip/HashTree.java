@@ -7,15 +7,19 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * An immutable map from names to items. It is a Merkle tree (Merkle 1987) that lets two peers compare their maps without sending them. Each inner node has 16 children, and the hash of an item's name determines the item's place. The hash of a node is the sum of the hashes of all items below it, so it does not depend on
- * the order of changes. Two peers compare their trees from the root down, and descend only into the nodes that differ.
+ * An immutable map from names to items. It is a Merkle tree (Merkle 1987) that lets two peers
+ * compare their maps without sending them. Each inner node has 16 children, and the hash of an
+ * item's name determines the item's place. The hash of a node is the sum of the hashes of all items
+ * below it, so it does not depend on the order of changes. Two peers compare their trees from the
+ * root down, and descend only into the nodes that differ.
  *
  * <p>A change copies the path from the root to one leaf and shares the rest. A look-up or a change
  * takes O(log n). Thread-safe. Two different states have the same hash with a probability of 2^-64.
  */
 public final class HashTree<E extends GossipItem> {
   /**
-   * The maximum number of items in a leaf. Peers compare a node of at most this size item by item, not by hashes.
+   * The maximum number of items in a leaf. Peers compare a node of at most this size item by item,
+   * not by hashes.
    */
   static final int LEAF = 16;
 

@@ -4,8 +4,8 @@ import java.util.Optional;
 
 /**
  * Decides when a peer publishes new facts about itself, and with which version. In a large mesh,
- * changes of measurements (load, neighbours, opinions) are published less often, so that the traffic of
- * a round does not grow with the number of peers. Other changes are published at once.
+ * changes of measurements (load, neighbours, opinions) are published less often, so that the
+ * traffic of a round does not grow with the number of peers. Other changes are published at once.
  */
 final class OwnFacts {
   /** The number of peers in the whole mesh that may publish new measurements in a round. */

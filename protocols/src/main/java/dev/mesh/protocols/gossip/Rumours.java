@@ -51,7 +51,8 @@ final class Rumours {
    * as sent.
    *
    * @param newest finds the newest version of an item
-   * @param maxBytes the size limit of the message; the first item is returned even if it exceeds the limit
+   * @param maxBytes the size limit of the message; the first item is returned even if it exceeds
+   *     the limit
    */
   List<GossipItem> next(
       BiFunction<GossipTree, String, Optional<? extends GossipItem>> newest,

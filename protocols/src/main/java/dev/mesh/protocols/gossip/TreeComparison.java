@@ -33,7 +33,10 @@ final class TreeComparison {
     return differing;
   }
 
-  /** Describes nodes of our tree: a small node by the versions of all its items, and a large node by the hashes of its children. */
+  /**
+   * Describes nodes of our tree: a small node by the versions of all its items, and a large node by
+   * the hashes of its children.
+   */
   static List<GossipMessage> describe(
       PeerId self, GossipTree tree, HashTree<?> ours, List<HashPrefix> nodes, int maxBytes) {
     List<Branch> branches = new ArrayList<>();

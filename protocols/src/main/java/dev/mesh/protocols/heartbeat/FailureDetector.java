@@ -13,14 +13,16 @@ import java.util.TreeSet;
  * Finds failed peers by pings, suspicion and confirmation: SWIM (Das et al. 2002, §4) with the
  * local health of Lifeguard (Dadgar et al. 2017) and the observers of Rapid (Suresh et al. 2018).
  *
- * <p>The observers of a peer ping it once in each interval. While a ping is unanswered or there are urgent updates to spread, they ping at each tick. Silence has two consequences:
+ * <p>The observers of a peer ping it once in each interval. While a ping is unanswered or there are
+ * urgent updates to spread, they ping at each tick. Silence has two consequences:
  *
  * <ul>
  *   <li><b>The link counts as cut</b> after half the time-out. All peers learn which links are cut,
  *       because that decides who may write ({@link dev.mesh.protocols.partition.PartitionJudge}).
- *   <li><b>The peer is suspected</b> after the time-out. The observer asks the peer's other observers, and declares the peer failed when a majority of the observers agrees. The accused peer refutes the
- *       accusation by raising its incarnation. If a peer restarts, its earlier life (the previous
- *       run of its process) counts as failed.
+ *   <li><b>The peer is suspected</b> after the time-out. The observer asks the peer's other
+ *       observers, and declares the peer failed when a majority of the observers agrees. The
+ *       accused peer refutes the accusation by raising its incarnation. If a peer restarts, its
+ *       earlier life (the previous run of its process) counts as failed.
  * </ul>
  *
  * <p>Where to find each rule:
@@ -65,7 +67,10 @@ public final class FailureDetector {
 
     record Received(long nowNanos, Heartbeat message) implements Input {}
 
-    /** This peer may write from now on, or may no longer write. The detector reports the change to the other peers. */
+    /**
+     * This peer may write from now on, or may no longer write. The detector reports the change to
+     * the other peers.
+     */
     record VerdictChanged(long nowNanos, boolean writable) implements Input {}
   }
 
@@ -209,7 +214,8 @@ public final class FailureDetector {
   }
 
   /**
-   * Returns the score of {@link LocalHealth}: 0 if this peer is healthy, and higher if this peer itself seems to be slow.
+   * Returns the score of {@link LocalHealth}: 0 if this peer is healthy, and higher if this peer
+   * itself seems to be slow.
    */
   public int localHealth() {
     return localHealth.score();
@@ -234,7 +240,10 @@ public final class FailureDetector {
     links.updateOwn(observed.unheard(now));
   }
 
-  /** Subtracts a pause of this peer from the silence of all others, so that the pause causes no false accusations. */
+  /**
+   * Subtracts a pause of this peer from the silence of all others, so that the pause causes no
+   * false accusations.
+   */
   private void excuseOwnPause(long now) {
     long pauseNanos = pauses.detectPause(now);
     if (pauseNanos > 0) {

@@ -10,11 +10,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The vote on a suspected peer. The suspect has failed when a majority of its observers finds it silent. Observers
- * that have failed themselves do not count. If all peers observe each other, the suspect is
- * included in the number of voters, so a majority of all live peers must agree.
+ * The vote on a suspected peer. The suspect has failed when a majority of its observers finds it
+ * silent. Observers that have failed themselves do not count. If all peers observe each other, the
+ * suspect is included in the number of voters, so a majority of all live peers must agree.
  *
- * <p>A vote is valid for the length of one time-out, and only for the incarnation that is suspected now.
+ * <p>A vote is valid for the length of one time-out, and only for the incarnation that is suspected
+ * now.
  */
 final class FailureQuorum {
   private final PeerId self;
@@ -51,7 +52,10 @@ final class FailureQuorum {
     return peer.silenceNanos(nowNanos) >= timeoutNanos * (1 + localHealth.score());
   }
 
-  /** Returns the messages that ask the suspect's other observers to confirm its silence. Skips observers that are accused themselves. */
+  /**
+   * Returns the messages that ask the suspect's other observers to confirm its silence. Skips
+   * observers that are accused themselves.
+   */
   List<Effect> askOthersAbout(PeerId suspect) {
     Incarnation suspected = broadcasts.latest(suspect).orElseThrow().incarnation();
     Heartbeat question = new Heartbeat.AskConfirmation(self, own.current(), suspect, suspected);
@@ -63,7 +67,8 @@ final class FailureQuorum {
 
   /**
    * Answers the question of another observer. Returns empty if this peer does not observe the
-   * suspect, or if the question is about a later {@link Incarnation#life} of the suspect than this peer knows.
+   * suspect, or if the question is about a later {@link Incarnation#life} of the suspect than this
+   * peer knows.
    */
   Optional<Effect> answer(Heartbeat.AskConfirmation question, long nowNanos) {
     PeerId suspect = question.suspect();

@@ -17,10 +17,12 @@ import java.util.TreeMap;
  * having restarted.
  *
  * <ul>
- *   <li><b>Which accusations count</b>: only accusations received directly from the accuser, because a forwarded accusation could be forged. This peer must also observe the
- *       accuser; otherwise it would see only the accuser's bad behaviour and never the good.
+ *   <li><b>Which accusations count</b>: only accusations received directly from the accuser,
+ *       because a forwarded accusation could be forged. This peer must also observe the accuser;
+ *       otherwise it would see only the accuser's bad behaviour and never the good.
  *   <li><b>How often</b>: false accusations against the same peer count once, until {@link #MEMORY}
- *       time-outs have passed without another such accusation. The reason is that a bad link makes even an honest observer repeat its accusation.
+ *       time-outs have passed without another such accusation. The reason is that a bad link makes
+ *       even an honest observer repeat its accusation.
  *   <li><b>Accusing most</b>: if a peer has falsely accused most of the peers that it observes, the
  *       accuser itself is at fault, and each accusation counts.
  * </ul>
@@ -89,7 +91,8 @@ final class FalseAccusations {
   }
 
   /**
-   * Remembers an accusation that {@code sender} has sent to this peer. Ignores accusations that the sender only forwards.
+   * Remembers an accusation that {@code sender} has sent to this peer. Ignores accusations that the
+   * sender only forwards.
    *
    * @param isShared whether this peer also finds the accused silent; a refutation then proves
    *     nothing

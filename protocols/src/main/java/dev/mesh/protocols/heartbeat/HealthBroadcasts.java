@@ -13,12 +13,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The latest {@link HealthUpdate} on each peer, and the progress of broadcasting it. Updates are piggybacked on pings and pongs; the updates sent least often go first (SWIM, Das et al. 2002, §4.1). This peer sends each
- * update {@link HeartbeatSettings#retransmissions} times.
+ * The latest {@link HealthUpdate} on each peer, and the progress of broadcasting it. Updates are
+ * piggybacked on pings and pongs; the updates sent least often go first (SWIM, Das et al. 2002,
+ * §4.1). This peer sends each update {@link HeartbeatSettings#retransmissions} times.
  *
- * <p>Each message also repeats one of the current accusations, chosen round-robin, for peers that have missed it. A
- * message to an accused peer carries the accusation against that peer first (the buddy system of
- * Lifeguard, Dadgar et al. 2017, §IV.C).
+ * <p>Each message also repeats one of the current accusations, chosen round-robin, for peers that
+ * have missed it. A message to an accused peer carries the accusation against that peer first (the
+ * buddy system of Lifeguard, Dadgar et al. 2017, §IV.C).
  *
  * <p>Holds at most one update for each peer of the mesh.
  */
@@ -55,7 +56,9 @@ final class HealthBroadcasts {
     return accusations.containsKey(peer);
   }
 
-  /** Returns whether a failure is being broadcast. Such news must not wait for the next interval. */
+  /**
+   * Returns whether a failure is being broadcast. Such news must not wait for the next interval.
+   */
   boolean hasUrgentNews() {
     return timesSent.keySet().stream().anyMatch(peer -> is(peer, Health.FAILED));
   }
@@ -82,7 +85,10 @@ final class HealthBroadcasts {
     timesSent.put(peer, 0);
   }
 
-  /** Broadcasts the latest update again if {@code received} shows that the sender has missed that update. */
+  /**
+   * Broadcasts the latest update again if {@code received} shows that the sender has missed that
+   * update.
+   */
   void correct(HealthUpdate received) {
     HealthUpdate known = latest.get(received.peer());
     if (known != null && received.health() != Health.UP && known.overrides(received)) {

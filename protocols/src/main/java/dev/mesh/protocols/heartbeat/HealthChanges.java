@@ -14,8 +14,8 @@ final class HealthChanges {
 
   /**
    * Returns the effects of replacing {@code before} by {@code update}. If the peer has started
-   * again, its earlier life (the previous run of its process) is declared failed first. A failure is declared each time; any other
-   * state is declared only when the health changes.
+   * again, its earlier life (the previous run of its process) is declared failed first. A failure
+   * is declared each time; any other state is declared only when the health changes.
    *
    * @param before empty if nothing was known about the peer
    * @param confirmedBy the observers that agree, if this peer declares the failure itself

@@ -28,7 +28,8 @@ public sealed interface Heartbeat {
   /**
    * Asks for a {@link Pong}.
    *
-   * @param sentAt the time of sending, in nanoseconds of the sender's clock; the answer echoes this value
+   * @param sentAt the time of sending, in nanoseconds of the sender's clock; the answer echoes this
+   *     value
    */
   record Ping(
       PeerId from,

@@ -3,7 +3,8 @@ package dev.mesh.protocols.heartbeat;
 import java.time.Duration;
 
 /**
- * How a {@link FailureDetector} observes other peers. All peers of a mesh use the same values for the constants below.
+ * How a {@link FailureDetector} observes other peers. All peers of a mesh use the same values for
+ * the constants below.
  *
  * @param interval the time between two pings to a peer
  * @param timeout the silence after which a peer is suspected; longer than the interval

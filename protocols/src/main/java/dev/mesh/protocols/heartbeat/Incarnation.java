@@ -3,7 +3,9 @@ package dev.mesh.protocols.heartbeat;
 import java.util.Comparator;
 
 /**
- * The incarnation number of SWIM (Das et al. 2002, §4.2), in two parts. The parts distinguish a restart, in which a peer loses its tasks, from a refuted accusation, in which the peer keeps them.
+ * The incarnation number of SWIM (Das et al. 2002, §4.2), in two parts. The parts distinguish a
+ * restart, in which a peer loses its tasks, from a refuted accusation, in which the peer keeps
+ * them.
  *
  * @param life grows with each start of the peer
  * @param refutation grows within a life when the peer refutes an accusation; only the peer itself

@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 /**
  * The latest {@link LinkReport} of each peer: which links of the mesh are cut. Reports travel with
  * pings and pongs, also through third peers. So two peers that do not hear each other still learn
- * of the same cut links. Each report is repeated often enough to reach all peers. A report that names a cut link is repeated until a newer report replaces it.
+ * of the same cut links. Each report is repeated often enough to reach all peers. A report that
+ * names a cut link is repeated until a newer report replaces it.
  *
  * <p>The table is empty in a mesh that is too large for all peers to observe each other.
  */
@@ -21,7 +22,10 @@ final class LinkStateTable {
   private final long life;
   private final Map<PeerId, LinkReport> latest = new TreeMap<>();
 
-  /** How often each report was sent. A report is listed only until it has been repeated often enough. */
+  /**
+   * How often each report was sent. A report is listed only until it has been repeated often
+   * enough.
+   */
   private final Map<PeerId, Integer> timesSent = new HashMap<>();
 
   private ObserverRings rings = ObserverRings.NONE;
@@ -85,12 +89,18 @@ final class LinkStateTable {
     timesSent.put(report.peer(), 0);
   }
 
-  /** Returns whether a new report is being spread. Such a report must not wait for the next interval. */
+  /**
+   * Returns whether a new report is being spread. Such a report must not wait for the next
+   * interval.
+   */
   boolean hasNews() {
     return !timesSent.isEmpty();
   }
 
-  /** Returns the reports for the next message, and counts them as sent. The reports sent least often go first. */
+  /**
+   * Returns the reports for the next message, and counts them as sent. The reports sent least often
+   * go first.
+   */
   List<LinkReport> take() {
     List<LinkReport> taken =
         latest.values().stream()

@@ -24,7 +24,8 @@ final class ObservedPeer {
   private OptionalDouble latency = OptionalDouble.empty();
 
   /**
-   * The observers that find the peer silent, and when they said so; empty unless the peer is suspected.
+   * The observers that find the peer silent, and when they said so; empty unless the peer is
+   * suspected.
    */
   private final TreeMap<PeerId, Long> confirmations = new TreeMap<>();
 
@@ -108,7 +109,10 @@ final class ObservedPeer {
     confirmations.clear();
   }
 
-  /** Drops the confirmations made before {@code sinceNanos} and returns the observers whose confirmations remain. */
+  /**
+   * Drops the confirmations made before {@code sinceNanos} and returns the observers whose
+   * confirmations remain.
+   */
   Set<PeerId> confirmedSince(long sinceNanos) {
     confirmations.values().removeIf(at -> at < sinceNanos);
     return confirmedBy();

@@ -13,11 +13,11 @@ import java.util.stream.IntStream;
  * Determines which peers observe which. All peers that know the same mesh get the same result.
  *
  * <p>In a mesh of at most {@code observers + 1} peers, all peers observe each other. A larger mesh
- * has {@code observers} rings. Each ring contains all peers in a different order, and
- * a peer is observed by its successor on each ring (Suresh et al. 2018, "Stable and Consistent
- * Membership at Scale with Rapid", §4.1). So the load of a peer does not grow with the mesh. The
- * graph of observers is an expander, on which news reaches all peers after few hops. A peer has
- * fewer observers if it has the same successor on two rings.
+ * has {@code observers} rings. Each ring contains all peers in a different order, and a peer is
+ * observed by its successor on each ring (Suresh et al. 2018, "Stable and Consistent Membership at
+ * Scale with Rapid", §4.1). So the load of a peer does not grow with the mesh. The graph of
+ * observers is an expander, on which news reaches all peers after few hops. A peer has fewer
+ * observers if it has the same successor on two rings.
  *
  * <p>Immutable.
  */

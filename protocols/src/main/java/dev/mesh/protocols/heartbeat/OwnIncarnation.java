@@ -37,9 +37,9 @@ final class OwnIncarnation {
   }
 
   /**
-   * Returns the effect that the detector emits after an accusation against this peer. When this peer first learns that it was
-   * declared failed, the result is {@code FailureRefuted}, even if the peer has already refuted the
-   * suspicion.
+   * Returns the effect that the detector emits after an accusation against this peer. When this
+   * peer first learns that it was declared failed, the result is {@code FailureRefuted}, even if
+   * the peer has already refuted the suspicion.
    */
   Optional<Effect> effectOf(HealthUpdate accusation, boolean isRefutedNow) {
     if (isFirstNewsOfFailure(accusation)) {

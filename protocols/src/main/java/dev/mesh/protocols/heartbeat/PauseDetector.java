@@ -5,14 +5,17 @@ import java.util.Collection;
 import java.util.OptionalLong;
 
 /**
- * Detects pauses of this process (SIGSTOP, a long garbage collection) by noticing that a tick is late. Times are nanoseconds.
+ * Detects pauses of this process (SIGSTOP, a long garbage collection) by noticing that a tick is
+ * late. Times are nanoseconds.
  */
 final class PauseDetector {
   private final long tickNanos;
   private final long toleranceNanos;
   private OptionalLong tickedAt = OptionalLong.empty();
 
-  /** When the last pause ended; empty once a majority of the peers has answered after that pause. */
+  /**
+   * When the last pause ended; empty once a majority of the peers has answered after that pause.
+   */
   private OptionalLong pauseEndedAt = OptionalLong.empty();
 
   /**
@@ -26,7 +29,10 @@ final class PauseDetector {
     this.toleranceNanos = toleranceNanos;
   }
 
-  /** Returns the length of the pause that has just ended; 0 if there was no pause. Reports each pause once. */
+  /**
+   * Returns the length of the pause that has just ended; 0 if there was no pause. Reports each
+   * pause once.
+   */
   long detectPause(long nowNanos) {
     long lateNanos = tickedAt.isEmpty() ? 0 : nowNanos - tickedAt.getAsLong() - tickNanos;
     if (lateNanos <= toleranceNanos) {

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * One lock with its requests ({@link Claim}s). Claims are granted in the order of their arrival: a claim never overtakes a waiting
- * claim, even if enough permits are free. So nobody starves.
+ * One lock with its requests ({@link Claim}s). Claims are granted in the order of their arrival: a
+ * claim never overtakes a waiting claim, even if enough permits are free. So nobody starves.
  */
 final class Lock {
   /** The number of permits, which is fixed while the lock is in use. */

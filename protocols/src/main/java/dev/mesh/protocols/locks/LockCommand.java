@@ -38,7 +38,9 @@ public sealed interface LockCommand {
    *
    * @param request the session's number for this request
    * @param waits whether to wait for the lock if others hold it
-   * @param joins whether the request takes over the session's earlier {@link Claim} on this lock, if there is one. If false, the two requests compete for the lock, as requests of different sessions do
+   * @param joins whether the request takes over the session's earlier {@link Claim} on this lock,
+   *     if there is one. If false, the two requests compete for the lock, as requests of different
+   *     sessions do
    * @param at the time of the request, for display
    */
   record Acquire(
@@ -52,7 +54,8 @@ public sealed interface LockCommand {
       implements LockCommand {}
 
   /**
-   * Withdraws a request. If the request has already been granted, the session keeps the lock, and the answer is {@code GRANTED}.
+   * Withdraws a request. If the request has already been granted, the session keeps the lock, and
+   * the answer is {@code GRANTED}.
    *
    * @param joins as in {@link Acquire}
    */
@@ -65,14 +68,14 @@ public sealed interface LockCommand {
   /**
    * Releases a lock.
    *
-   * @param token the fencing token of the grant; 0 to release all of the session's claims on this lock, granted or
-   *     waiting
+   * @param token the fencing token of the grant; 0 to release all of the session's claims on this
+   *     lock, granted or waiting
    */
   record Release(String session, String lock, long token) implements LockCommand {}
 
   /**
-   * Makes all later fencing tokens higher than {@code floor}. This command is used after a restore, and belongs to no
-   * session.
+   * Makes all later fencing tokens higher than {@code floor}. This command is used after a restore,
+   * and belongs to no session.
    */
   record RaiseTokens(long floor) implements LockCommand {
     @Override

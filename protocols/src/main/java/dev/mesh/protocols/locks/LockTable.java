@@ -171,7 +171,8 @@ public final class LockTable {
               .formatted(command.lock(), lock.all, permits.all()));
     } else if (known.isPresent() && known.get().permits() != permits.wanted()) {
       return LockAnswer.refused(
-          "the session has lock '%s' in another way; release it first".formatted(command.lock()));
+          "the session has lock '%s' with another number of permits; release it first"
+              .formatted(command.lock()));
     } else if (known.isPresent()) {
       if (!hasEnded && known.get().request() != command.request()) {
         session.requestEnded(known.get().request());
@@ -233,8 +234,8 @@ public final class LockTable {
   }
 
   /**
-   * Returns one page of the locks in use, sorted by name and starting after the name {@code after}. The list fits into one
-   * message between peers, and is empty only if no lock follows.
+   * Returns one page of the locks in use, sorted by name and starting after the name {@code after}.
+   * The list fits into one message between peers, and is empty only if no lock follows.
    */
   public List<LockView> locksAfter(String after) {
     List<LockView> page = new ArrayList<>();

@@ -19,7 +19,10 @@ public record LockView(
     List<Claim> holders,
     List<Claim> waiting,
     Map<String, String> owners) {
-  /** The maximum number of holders, and of waiters, in a view. This limit keeps a view small enough for one message between peers. */
+  /**
+   * The maximum number of holders, and of waiters, in a view. This limit keeps a view small enough
+   * for one message between peers.
+   */
   static final int MAX_CLAIMS = 200;
 
   int claims() {

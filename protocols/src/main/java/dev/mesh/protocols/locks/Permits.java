@@ -4,7 +4,8 @@ package dev.mesh.protocols.locks;
  * The share of a lock that a client asks for. An exclusive lock takes all permits, while a shared
  * lock or a semaphore takes one permit.
  *
- * @param all the number of permits that the lock has; all clients of the lock must give the same number
+ * @param all the number of permits that the lock has; all clients of the lock must give the same
+ *     number
  */
 public record Permits(int wanted, int all) {
   /** The number of permits of a read-write lock. */
@@ -27,7 +28,10 @@ public record Permits(int wanted, int all) {
     }
   }
 
-  /** Returns whether a lock with this number of permits is a read-write lock rather than a semaphore. */
+  /**
+   * Returns whether a lock with this number of permits is a read-write lock rather than a
+   * semaphore.
+   */
   public static boolean isForReaders(int all) {
     return all == SHARED;
   }

@@ -2,9 +2,10 @@ package dev.mesh.protocols.locks;
 
 /**
  * Tells the owner of a session whether the session is guaranteed to be alive. The mesh ends a
- * session when it has received no renewal for the time-out. The lease is measured from the moment at which the owner sent the last acknowledged renewal. The lease lasts only nine tenths of the time-out, because clocks do not
- * run at the same speed. So no other client can get the owner's locks while {@link #isValid} returns true.
- * Thread-safe.
+ * session when it has received no renewal for the time-out. The lease is measured from the moment
+ * at which the owner sent the last acknowledged renewal. The lease lasts only nine tenths of the
+ * time-out, because clocks do not run at the same speed. So no other client can get the owner's
+ * locks while {@link #isValid} returns true. Thread-safe.
  */
 public final class SessionLease {
   /** The time-out divided by this number is the safety margin for clock drift. */

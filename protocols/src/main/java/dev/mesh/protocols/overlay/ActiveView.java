@@ -112,8 +112,8 @@ final class ActiveView {
 
   /**
    * Returns the least useful neighbour among those that match {@code mayGo}; none if all of them
-   * are next to this peer on the ring. Distrusted peers are chosen first, then peers of an over-represented
-   * zone, then peers with many neighbours.
+   * are next to this peer on the ring. Distrusted peers are chosen first, then peers of an
+   * over-represented zone, then peers with many neighbours.
    */
   List<Candidate> leastUseful(
       Predicate<Neighbour> mayGo, Set<PeerId> distrusted, RandomSource random) {
@@ -134,7 +134,10 @@ final class ActiveView {
     return random.sample(found, 1);
   }
 
-  /** Returns the rank of a neighbour for removal. The neighbour with the highest rank is removed first. */
+  /**
+   * Returns the rank of a neighbour for removal. The neighbour with the highest rank is removed
+   * first.
+   */
   private int rank(Neighbour it, Set<PeerId> distrusted) {
     boolean isOwnZoneFrequent = countInOwnZone() > size() / 2;
     int distrust = distrusted.contains(it.candidate.peer()) ? DISTRUST_RANK : 0;

@@ -40,7 +40,8 @@ final class Admission {
   /**
    * Decides whether to accept the sender of a {@link Link} as a neighbour.
    *
-   * @param askedFor why this peer asked the sender to become a neighbour; empty if the sender asked first
+   * @param askedFor why this peer asked the sender to become a neighbour; empty if the sender asked
+   *     first
    */
   Decision decide(Link link, Optional<Purpose> askedFor, Set<PeerId> distrusted) {
     Candidate from = link.from();

@@ -10,8 +10,8 @@ import java.util.Set;
 
 /**
  * Chooses the candidates that a peer asks to become neighbours, and keeps them until they answer. A
- * peer looks for a new neighbour in three cases: a candidate is closer on the ring than the current neighbours, the peer has
- * too few neighbours, or too many neighbours are in the peer's own zone.
+ * peer looks for a new neighbour in three cases: a candidate is closer on the ring than the current
+ * neighbours, the peer has too few neighbours, or too many neighbours are in the peer's own zone.
  */
 final class NeighbourSearch {
   /**

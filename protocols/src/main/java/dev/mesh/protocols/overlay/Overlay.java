@@ -25,8 +25,8 @@ import java.util.Set;
  *       the mesh connected when many peers fail together. Some of them are in other zones.
  * </ul>
  *
- * <p>Neighbours are mutual: each side sends a {@link Link} in each round. This message also shows that the
- * sender is alive, and repairs links that became one-sided when a message was lost.
+ * <p>Neighbours are mutual: each side sends a {@link Link} in each round. This message also shows
+ * that the sender is alive, and repairs links that became one-sided when a message was lost.
  *
  * <p>Where to find the rules:
  *
@@ -56,7 +56,8 @@ public final class Overlay {
     record PeersKnown(Collection<Candidate> peers) implements Input {}
 
     /**
-     * Looks for missing neighbours at once. The peers in {@code up} are known to be running, even if they did not answer before.
+     * Looks for missing neighbours at once. The peers in {@code up} are known to be running, even
+     * if they did not answer before.
      */
     record Search(Collection<Candidate> up) implements Input {}
 
@@ -169,7 +170,10 @@ public final class Overlay {
     peers.stream().filter(peer -> !isKnown(peer.peer())).forEach(candidates::addUnseen);
   }
 
-  /** Confirms the links to the neighbours, and asks candidates to become neighbours where more are needed. */
+  /**
+   * Confirms the links to the neighbours, and asks candidates to become neighbours where more are
+   * needed.
+   */
   private void sendLinks() {
     search.startRound(distrusted);
     Link link = new Link(self, neighbours.size());

@@ -13,8 +13,9 @@ public sealed interface OverlayMessage {
   Optional<String> fault();
 
   /**
-   * The sender keeps the receiver as a neighbour, or wants it as one. A peer sends this message to all its neighbours in each round. A receiver that agrees sends a {@code Link} too; any other receiver answers
-   * with {@link Unlink}.
+   * The sender keeps the receiver as a neighbour, or wants it as one. A peer sends this message to
+   * all its neighbours in each round. A receiver that agrees sends a {@code Link} too; any other
+   * receiver answers with {@link Unlink}.
    *
    * @param degree the number of the sender's neighbours
    */

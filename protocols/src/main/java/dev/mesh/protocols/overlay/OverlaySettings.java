@@ -4,14 +4,15 @@ package dev.mesh.protocols.overlay;
  * How many neighbours a peer keeps, and how long it waits for others. All peers of a mesh use
  * {@link #DEFAULT}; tests use other values.
  *
- * @param minNeighbours a peer with fewer neighbours than this is accepted even by peers that must drop a neighbour to make room; at
- *     least 3
+ * @param minNeighbours a peer with fewer neighbours than this is accepted even by peers that must
+ *     drop a neighbour to make room; at least 3
  * @param wantedNeighbours a peer looks for more neighbours until it has this many
  * @param maxNeighbours the maximum number of neighbours of a peer
  * @param maxCandidates the number of other peers that a peer remembers
  * @param sightingsPerMessage the number of peers that one message passes on
  * @param silentRounds how many rounds a neighbour may be silent before it is dropped
- * @param answerRounds how many rounds a peer waits for an answer after asking a candidate to become a neighbour
+ * @param answerRounds how many rounds a peer waits for an answer after asking a candidate to become
+ *     a neighbour
  * @param maxAge how many rounds a candidate is remembered after it was last seen by any peer
  */
 public record OverlaySettings(

@@ -18,8 +18,9 @@ import java.util.function.Predicate;
  * is full, a random candidate is dropped, but never one of the {@value #NEAREST} nearest on each
  * side of the ring.
  *
- * <p>A peer that did not answer is removed and marked as unresponsive. Reports that others have seen this peer are ignored, because the reports may be old. The peer can become a candidate again when it sends a message, when it
- * restarts, or after {@link OverlaySettings#maxAge} rounds.
+ * <p>A peer that did not answer is removed and marked as unresponsive. Reports that others have
+ * seen this peer are ignored, because the reports may be old. The peer can become a candidate again
+ * when it sends a message, when it restarts, or after {@link OverlaySettings#maxAge} rounds.
  */
 final class PassiveView {
   static final int NEAREST = 4;
@@ -85,7 +86,8 @@ final class PassiveView {
   }
 
   /**
-   * Adds a peer that nobody has seen yet, if there is room. The peer is soon forgotten if it stays silent.
+   * Adds a peer that nobody has seen yet, if there is room. The peer is soon forgotten if it stays
+   * silent.
    */
   void addUnseen(Candidate candidate) {
     if (entries.size() < settings.maxCandidates() && !entries.containsKey(candidate.peer())) {

@@ -4,7 +4,10 @@ package dev.mesh.protocols.overlay;
 final class PendingNeighbour {
   /** Why the candidate was asked. */
   enum Purpose {
-    /** The candidate is nearer on the ring than the present neighbours, and may replace another neighbour. */
+    /**
+     * The candidate is nearer on the ring than the present neighbours, and may replace another
+     * neighbour.
+     */
     RING,
     /** The candidate is in another zone, and may replace a neighbour in this peer's zone. */
     OTHER_ZONE,

@@ -17,8 +17,10 @@ import java.util.TreeSet;
  * size, the one with more preferred peers wins, and then the one with the lower peer ids. So all
  * peers that know the same cut links find the same set.
  *
- * <p>The search is branch and bound. It takes the peer with the most cut links and tries two branches: one branch excludes that peer, and the other excludes the peers at the other ends of those links. A small mesh
- * needs few steps. After {@value #MAX_STEPS} steps, the search returns the best set so far.
+ * <p>The search is branch and bound. It takes the peer with the most cut links and tries two
+ * branches: one branch excludes that peer, and the other excludes the peers at the other ends of
+ * those links. A small mesh needs few steps. After {@value #MAX_STEPS} steps, the search returns
+ * the best set so far.
  */
 final class Clique {
   private static final int MAX_STEPS = 1000;

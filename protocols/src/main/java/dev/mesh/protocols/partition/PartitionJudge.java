@@ -18,7 +18,9 @@ import java.util.TreeSet;
  *   <li><b>The majority side</b> is the largest set of registered peers that all hear each other
  *       ({@link Clique}), if that set is a strict majority of the registry. Peers tell each other
  *       which peers they do not hear, so they all find the same side. If a single link is cut, one
- *       of its two ends is on the majority side and the other is not. If two such sets have the same size, the set with more writable peers wins, so a returning peer does not displace a peer that already accepts writes.
+ *       of its two ends is on the majority side and the other is not. If two such sets have the
+ *       same size, the set with more writable peers wins, so a returning peer does not displace a
+ *       peer that already accepts writes.
  *   <li><b>Writes</b> ({@code nextVerdict}): a peer on the majority side may write at once. Any
  *       other peer turns read-only after {@code readOnlyAfterMillis}, or at once if its process was
  *       paused. A peer that is not registered yet is treated as part of the majority side if it
@@ -37,8 +39,8 @@ public final class PartitionJudge {
   public static final long INTERVAL_MILLIS = 300;
 
   /**
-   * A member that answers heartbeats, but is unreachable for Pekko's cluster, is removed after this many times {@code
-   * agreementMillis}.
+   * A member that answers heartbeats, but is unreachable for Pekko's cluster, is removed after this
+   * many times {@code agreementMillis}.
    */
   private static final int CLUSTER_ONLY_LOSS_FACTOR = 10;
 
@@ -272,8 +274,9 @@ public final class PartitionJudge {
   }
 
   /**
-   * Returns whether the side has lost a member. For registered members, the heartbeats decide. The cluster's failure detector decides for other members, such as the old actor system of a peer that has started again
-   * elsewhere.
+   * Returns whether the side has lost a member. For registered members, the heartbeats decide. The
+   * cluster's failure detector decides for other members, such as the old actor system of a peer
+   * that has started again elsewhere.
    */
   private boolean isLost(PeerId member) {
     return latest.registry().contains(member)

@@ -14,12 +14,16 @@ import java.util.function.Function;
  * one of the f faulty replicas. The method follows the estimation protocol of Castro and Liskov
  * (2002).
  *
- * <p>The replica asks the others for their stable checkpoint and their wanted view (the highest view that they have asked to enter). Before the loss, 2f other replicas had voted for this replica's stable checkpoint, and 2f other replicas had wanted this replica's view. Any 2f + 1 other replicas include a correct replica from each of these two sets. So their
- * answers give two bounds:
+ * <p>The replica asks the others for their stable checkpoint and their wanted view (the highest
+ * view that they have asked to enter). Before the loss, 2f other replicas had voted for this
+ * replica's stable checkpoint, and 2f other replicas had wanted this replica's view. Any 2f + 1
+ * other replicas include a correct replica from each of these two sets. So their answers give two
+ * bounds:
  *
  * <ul>
- *   <li>This replica's former checkpoint was at most one window (the distance between the watermarks) above
- *       the highest checkpoint in the answers. Its former votes were at most one window above its former checkpoint.
+ *   <li>This replica's former checkpoint was at most one window (the distance between the
+ *       watermarks) above the highest checkpoint in the answers. Its former votes were at most one
+ *       window above its former checkpoint.
  *   <li>This replica's former view was at most the highest wanted view in the answers.
  * </ul>
  *
@@ -59,9 +63,10 @@ final class Amnesia {
   }
 
   /**
-   * Returns whether the group is assumed to be newer than the loss of the disk, so that this replica cannot have voted in it. This is assumed when all other replicas report
-   * that they have committed nothing, and more than f replicas are recovering from a lost disk.
-   * Without this exception, such a group would never have enough voters to start.
+   * Returns whether the group is assumed to be newer than the loss of the disk, so that this
+   * replica cannot have voted in it. This is assumed when all other replicas report that they have
+   * committed nothing, and more than f replicas are recovering from a lost disk. Without this
+   * exception, such a group would never have enough voters to start.
    */
   boolean isNewGroup(Collection<StatusReport> others) {
     return others.size() == state.others.size()

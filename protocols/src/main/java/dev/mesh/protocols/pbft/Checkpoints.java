@@ -21,14 +21,14 @@ import java.util.TreeMap;
  */
 final class Checkpoints {
   /**
-   * A correct replica has votes for its stable checkpoint and for the next two checkpoints. Older votes are
-   * dropped.
+   * A correct replica has votes for its stable checkpoint and for the next two checkpoints. Older
+   * votes are dropped.
    */
   private static final int VOTES_PER_REPLICA = 3;
 
   /**
-   * How long a replica tries to reach a stable checkpoint by executing batches, before it fetches the
-   * state.
+   * How long a replica tries to reach a stable checkpoint by executing batches, before it fetches
+   * the state.
    */
   private static final int PATIENCE_TICKS = 2;
 
@@ -110,7 +110,10 @@ final class Checkpoints {
     return votes.computeIfAbsent(replica, any -> new TreeMap<>());
   }
 
-  /** Adopts a stable checkpoint, unless this replica is about to reach that checkpoint by executing batches. */
+  /**
+   * Adopts a stable checkpoint, unless this replica is about to reach that checkpoint by executing
+   * batches.
+   */
   void onCertificate(Certificate stable) {
     if (stable.sequence() > latest.sequence()) {
       latest = stable;

@@ -34,7 +34,10 @@ public final class ClientTable implements OrderedService {
 
   private final Machine machine;
 
-  /** The last reply of each lane, ordered by the lane's first request. This order is the same at all replicas. */
+  /**
+   * The last reply of each lane, ordered by the lane's first request. This order is the same at all
+   * replicas.
+   */
   private final Map<Lane, Reply> replies = new LinkedHashMap<>();
 
   public ClientTable(Machine machine) {

@@ -5,15 +5,19 @@ import dev.mesh.protocols.pbft.message.PbftCodec;
 import dev.mesh.protocols.pbft.message.PbftMessage;
 
 /**
- * A fact that a replica must remember after a crash. A record replaces any earlier record with the same kind
- * and sequence number. Writing a {@link Kind#STABLE} record deletes all records with lower sequence numbers.
+ * A fact that a replica must remember after a crash. A record replaces any earlier record with the
+ * same kind and sequence number. Writing a {@link Kind#STABLE} record deletes all records with
+ * lower sequence numbers.
  *
  * @param sequence {@link #PERMANENT} for a record that no checkpoint deletes
  */
 public record DiskRecord(Kind kind, long sequence, Bytes content) {
   static final long PERMANENT = Long.MAX_VALUE;
 
-  /** The kinds of records. Their order is part of the binary form. Records are restored in this order. */
+  /**
+   * The kinds of records. Their order is part of the binary form. Records are restored in this
+   * order.
+   */
   public enum Kind {
     /** The current view, and the view that the replica wants to change to. */
     VIEW,

@@ -12,7 +12,10 @@ import java.util.List;
  * restarted replica never contradicts a message that it has sent.
  */
 final class DurableOutbox {
-  /** The maximum number of messages that wait for the disk. Further messages are dropped, and {@link Retransmission} sends them again later. */
+  /**
+   * The maximum number of messages that wait for the disk. Further messages are dropped, and {@link
+   * Retransmission} sends them again later.
+   */
   static final int MAX_HELD = 4096;
 
   private record Held(long write, Runnable action) {}

@@ -19,8 +19,8 @@ import java.util.TreeMap;
 
 /**
  * Collects what the next primary needs: VIEW-CHANGEs, and the batches that their certificates name.
- * A VIEW-CHANGE counts only when this replica has all of its batches. So a faulty replica cannot block the
- * view with a batch that nobody has.
+ * A VIEW-CHANGE counts only when this replica has all of its batches. So a faulty replica cannot
+ * block the view with a batch that nobody has.
  */
 final class NewViewCollector {
   private final PbftState state;

@@ -106,7 +106,10 @@ final class NormalCase {
         .ifPresent(it -> state.outbox.send(other.signer(), it.signed()));
   }
 
-  /** Accepts a batch that another replica has committed. The batch's certificate is valid in any view. */
+  /**
+   * Accepts a batch that another replica has committed. The batch's certificate is valid in any
+   * view.
+   */
   void onCommitted(CertifiedBatch batch) {
     if (state.isWithinWatermarks(batch.certificate().sequence())) {
       state.slot(batch.certificate().sequence()).committed = Optional.of(batch);

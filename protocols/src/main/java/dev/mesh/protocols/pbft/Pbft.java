@@ -39,8 +39,8 @@ import java.util.OptionalLong;
  *   <li>Checkpoints and watermarks: {@link Checkpoints}, with {@link StateTransfer}.
  *   <li>Timers and the change of the primary: {@link ViewChanges}. The batches that a new view must
  *       keep: {@link NewView#carriedOver}.
- *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. Recovery from a lost disk: {@link
- *       Amnesia}.
+ *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. Recovery from a lost disk:
+ *       {@link Amnesia}.
  *   <li>Lost messages, and replicas that lag: {@link Retransmission}.
  * </ul>
  */
@@ -49,8 +49,9 @@ public final class Pbft {
   public static final int TIMEOUT_TICKS = 10;
 
   /**
-   * The maximum number of null requests (empty batches) per tick. A recovering replica waits for a future checkpoint, and the primary proposes null requests to reach that checkpoint. The limit is needed because a faulty replica can pretend to be
-   * recovering.
+   * The maximum number of null requests (empty batches) per tick. A recovering replica waits for a
+   * future checkpoint, and the primary proposes null requests to reach that checkpoint. The limit
+   * is needed because a faulty replica can pretend to be recovering.
    */
   static final int NULL_REQUESTS_PER_TICK = 8;
 

@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * A client of a pBFT group (§4.1). It signs each request and sends it to the primary. If no answer arrives, the client sends the request to all replicas. It accepts an answer once f + 1 replies match. Not
- * thread-safe.
+ * A client of a pBFT group (§4.1). It signs each request and sends it to the primary. If no answer
+ * arrives, the client sends the request to all replicas. It accepts an answer once f + 1 replies
+ * match. Not thread-safe.
  *
  * @param <C> the host's handle for a call
  */
@@ -52,7 +53,8 @@ public final class PbftClient<C> {
   private long view;
 
   /**
-   * @param firstNumber the number of the first request; must be greater than the numbers of all earlier requests that were signed with the same key
+   * @param firstNumber the number of the first request; must be greater than the numbers of all
+   *     earlier requests that were signed with the same key
    */
   public PbftClient(ReplicaSet group, Signatures keys, long firstNumber) {
     this.group = group;

@@ -99,7 +99,10 @@ final class PbftState {
     return vote.sign(group.groupId(), keys);
   }
 
-  /** Compares two votes of one replica, and reports that replica as faulty if the votes contradict each other. */
+  /**
+   * Compares two votes of one replica, and reports that replica as faulty if the votes contradict
+   * each other.
+   */
   void compare(SignedVote first, SignedVote second) {
     if (first.vote().contradicts(second.vote()) && accused.add(first.signer())) {
       outbox.add(new PbftEffect.Accuse(new Equivocation(group.groupId(), first, second)));

@@ -5,7 +5,10 @@ import dev.mesh.protocols.pbft.message.StatusReport;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The latest report of each other replica. A report is dropped when it is older than the view-change time-out. */
+/**
+ * The latest report of each other replica. A report is dropped when it is older than the
+ * view-change time-out.
+ */
 final class RecentReports {
   private record Heard(StatusReport report, long tick) {}
 

@@ -32,7 +32,9 @@ final class RequestPool {
   }
 
   /**
-   * A client, and the participant from which its request came. The sender is the client itself or a backup. A backup forwards only the oldest request of each client, which is the request that the backup's timer measures.
+   * A client, and the participant from which its request came. The sender is the client itself or a
+   * backup. A backup forwards only the oldest request of each client, which is the request that the
+   * backup's timer measures.
    */
   private record Source(PeerId client, PeerId sender) {}
 
@@ -42,8 +44,8 @@ final class RequestPool {
   private final Set<Lane> unproposed = new HashSet<>();
 
   /**
-   * The waiting lanes of each source, in round-robin order: the next request is taken from the first source. Lanes that have left {@link
-   * #unproposed} are skipped.
+   * The waiting lanes of each source, in round-robin order: the next request is taken from the
+   * first source. Lanes that have left {@link #unproposed} are skipped.
    */
   private final Map<Source, Set<Lane>> turns = new LinkedHashMap<>();
 

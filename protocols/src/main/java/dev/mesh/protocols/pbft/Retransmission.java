@@ -40,7 +40,10 @@ final class Retransmission {
     this.viewChanges = viewChanges;
   }
 
-  /** Forwards each client's oldest request to the primary, because a faulty client may have sent the request only to the backups. */
+  /**
+   * Forwards each client's oldest request to the primary, because a faulty client may have sent the
+   * request only to the backups.
+   */
   void onTick() {
     answered.clear();
     fetches.clear();

@@ -74,7 +74,10 @@ final class ViewChanges {
     want(state.view + 1);
   }
 
-  /** Joins a view change once f + 1 other replicas want it, because at least one of those replicas is correct. */
+  /**
+   * Joins a view change once f + 1 other replicas want it, because at least one of those replicas
+   * is correct.
+   */
   void onWanted(PeerId from, long view) {
     if (view > wantedByOthers.getOrDefault(from, 0L)) {
       wantedByOthers.put(from, view);

@@ -4,7 +4,8 @@ import dev.mesh.protocols.PeerId;
 import java.util.Set;
 
 /**
- * A peer that runs tasks, as described by its standing bid (its current offer to run tasks). A share is a fraction from 0 to 1.
+ * A peer that runs tasks, as described by its standing bid (its current offer to run tasks). A
+ * share is a fraction from 0 to 1.
  */
 public interface Bidder {
   PeerId peer();

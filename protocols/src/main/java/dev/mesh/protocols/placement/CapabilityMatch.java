@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How well the capabilities of a peer fit a task. In {@code score} and {@code coverage}, each capability counts according to its weight. Both values are 1 if the task asks for no capability.
+ * How well the capabilities of a peer fit a task. In {@code score} and {@code coverage}, each
+ * capability counts according to its weight. Both values are 1 if the task asks for no capability.
  *
  * @param score the share of all the task's capabilities that the peer offers
  * @param coverage the same share, but without the preferred capabilities

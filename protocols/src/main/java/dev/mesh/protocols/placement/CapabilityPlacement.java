@@ -9,7 +9,9 @@ import java.util.Optional;
  */
 public final class CapabilityPlacement implements PlacementRule {
   /**
-   * The weight of free capacity. It is so small that capacity only breaks ties: with up to 20 capabilities and weights up to 100, two different match scores always differ by more than this value.
+   * The weight of free capacity. It is so small that capacity only breaks ties: with up to 20
+   * capabilities and weights up to 100, two different match scores always differ by more than this
+   * value.
    */
   private static final double CAPACITY_SHARE = 1e-4;
 

@@ -27,7 +27,10 @@ public record Performance(double successRate, OptionalDouble runMillis) {
         average(successRate, 1), OptionalDouble.of(average(runMillis.orElse(millis), millis)));
   }
 
-  /** Returns the performance after a failed run. The average duration is unchanged, so failing quickly does not make a peer look fast. */
+  /**
+   * Returns the performance after a failed run. The average duration is unchanged, so failing
+   * quickly does not make a peer look fast.
+   */
   public Performance afterFailure() {
     return new Performance(average(successRate, 0), runMillis);
   }

@@ -14,13 +14,17 @@ import java.util.TreeSet;
  * The requirements that a peer must meet to run a task.
  *
  * @param kind the kind of the task, for which the peer must have a handler
- * @param capabilities the capabilities that the task asks for, in the text format of {@link WantedCapability}
+ * @param capabilities the capabilities that the task asks for, in the text format of {@link
+ *     WantedCapability}
  * @param way the rule that chooses among the eligible peers
  * @param avoided the ids of peers that must not run the task
  */
 public record Requirement(
     String kind, SortedSet<String> capabilities, Way way, List<String> avoided) {
-  /** The prefix that marks the id of an avoided peer in the binary form. No capability begins with this prefix. */
+  /**
+   * The prefix that marks the id of an avoided peer in the binary form. No capability begins with
+   * this prefix.
+   */
   private static final String NOT = "!";
 
   /** The rules for choosing a peer. The order is part of the binary form. */

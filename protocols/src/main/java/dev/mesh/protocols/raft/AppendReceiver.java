@@ -36,7 +36,9 @@ final class AppendReceiver {
   }
 
   /**
-   * Answers a short heartbeat from the leader of the current term. A replica that has not accepted an {@link Message.AppendEntries} in this term does not answer. The leader then sends a full heartbeat.
+   * Answers a short heartbeat from the leader of the current term. A replica that has not accepted
+   * an {@link Message.AppendEntries} in this term does not answer. The leader then sends a full
+   * heartbeat.
    */
   void confirm(PeerId leader) {
     if (agreesWithLeader()) {
@@ -77,8 +79,8 @@ final class AppendReceiver {
   }
 
   /**
-   * Returns whether this log has the entry that precedes the entries of an append message. Compacted entries were committed,
-   * so they agree at all members.
+   * Returns whether this log has the entry that precedes the entries of an append message.
+   * Compacted entries were committed, so they agree at all members.
    */
   private boolean agreesAt(long prevIndex, long prevTerm) {
     return prevIndex < state.log.compacted().index() || state.log.matches(prevIndex, prevTerm);

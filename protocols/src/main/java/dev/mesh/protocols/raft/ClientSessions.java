@@ -18,7 +18,8 @@ import java.util.TreeSet;
  *
  * <p>A client opens a session with a command. The state machine gives the session a unique id, for
  * example the command's index in the log. The client numbers its commands from 1 and retries a
- * command under the same number. With each command, the client also sends the lowest command number whose answer it still needs.
+ * command under the same number. With each command, the client also sends the lowest command number
+ * whose answer it still needs.
  *
  * <p>If too many sessions are open, the least recently used one is closed. If a session has too
  * many answers, the one with the lowest number is dropped. A command whose answer was dropped is

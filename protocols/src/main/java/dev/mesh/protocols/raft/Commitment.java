@@ -58,7 +58,8 @@ final class Commitment {
   /**
    * Applies the follower's commit rule: the follower adopts the leader's commit index.
    *
-   * @param index the leader's commit index, or the last index at which both logs agree, whichever is lower
+   * @param index the leader's commit index, or the last index at which both logs agree, whichever
+   *     is lower
    */
   void advanceTo(long index) {
     committed = Math.max(committed, index);

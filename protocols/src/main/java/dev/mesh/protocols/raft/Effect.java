@@ -54,7 +54,8 @@ public sealed interface Effect {
   record Proposed(long id, long index, long term) implements Effect {}
 
   /**
-   * Answers {@link Input.Reconfigure}: the change is committed, and its log index is at most {@code index}.
+   * Answers {@link Input.Reconfigure}: the change is committed, and its log index is at most {@code
+   * index}.
    */
   record Reconfigured(long id, long index) implements Effect {}
 
@@ -85,7 +86,8 @@ public sealed interface Effect {
    * snapshot was opened again.
    *
    * @param to the follower that needs the snapshot
-   * @param mark the snapshot to continue; if empty, the host closes this follower's current snapshot, if any, and opens a new snapshot
+   * @param mark the snapshot to continue; if empty, the host closes this follower's current
+   *     snapshot, if any, and opens a new snapshot
    */
   record ReadChunk(PeerId to, Optional<SnapshotMark> mark, long offset) implements Effect {}
 

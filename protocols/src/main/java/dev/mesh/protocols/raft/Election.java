@@ -14,7 +14,8 @@ import java.util.TreeSet;
  *   <li>{@link #voteRequested}: a candidate gets a vote if this replica has not voted for another
  *       one in the term and the candidate's log is at least as up to date.
  *   <li>{@link #disregards}: a replica that has just heard from its leader ignores candidates.
- *   <li>{@link #mayCampaign}: a voter may stand for election, and a removed voter may still do so until its removal is committed.
+ *   <li>{@link #mayCampaign}: a voter may stand for election, and a removed voter may still do so
+ *       until its removal is committed.
  * </ul>
  *
  * <p>A follower's election timer runs twice. In the first run, which lasts the minimum election
@@ -91,7 +92,10 @@ final class Election {
   }
 
   /**
-   * Returns whether this replica may stand for election. Voters may campaign. A removed voter may also campaign until it knows that its removal is committed, because it might be the only replica that can commit the removal (thesis §4.2.2). A replica that is about to stop never campaigns.
+   * Returns whether this replica may stand for election. Voters may campaign. A removed voter may
+   * also campaign until it knows that its removal is committed, because it might be the only
+   * replica that can commit the removal (thesis §4.2.2). A replica that is about to stop never
+   * campaigns.
    */
   boolean mayCampaign() {
     boolean counts =
@@ -173,8 +177,8 @@ final class Election {
   /**
    * Starts an election at once, without a pre-vote, because the leader asked for it (thesis §3.10).
    */
-  void timeoutNow(Message.TimeoutNow word) {
-    if (word.term() == state.term() && state.role() == Role.FOLLOWER && mayCampaign()) {
+  void timeoutNow(Message.TimeoutNow message) {
+    if (message.term() == state.term() && state.role() == Role.FOLLOWER && mayCampaign()) {
       campaign(true);
     }
   }

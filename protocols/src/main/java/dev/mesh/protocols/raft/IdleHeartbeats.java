@@ -72,7 +72,7 @@ final class IdleHeartbeats {
   }
 
   private List<Effect> awaitMajority(Map<PeerId, Progress> followers) {
-    followers.values().forEach(Progress::wasHeard);
+    followers.values().forEach(Progress::takeHeard);
     return List.of(
         new Effect.SetTimer(Timer.ELECTION, state.settings.timing().electionTimeoutMaxMillis()));
   }

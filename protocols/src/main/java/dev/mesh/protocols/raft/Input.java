@@ -22,14 +22,15 @@ public sealed interface Input {
   /**
    * Proposes a block of commands. The answer is {@link Effect.Proposed} or {@link Effect.Refused}.
    *
-   * @param id the id of the request. The host chooses the id of every request, and the answer repeats that id
+   * @param id the id of the request. The host chooses the id of every request, and the answer
+   *     repeats that id
    */
   record Propose(long id, Bytes payload) implements Input {}
 
   /**
    * Requests a linearizable read (thesis §6.4). The answer is {@link Effect.ReadReady} or {@link
-   * Effect.Refused}. The answer comes once a majority has answered the leader, or at once if the leader has
-   * a lease.
+   * Effect.Refused}. The answer comes once a majority has answered the leader, or at once if the
+   * leader has a lease.
    *
    * @param nowMillis the host's monotonic clock when the read arrived; used only with lease reads
    *     ({@link RaftSettings.Reads#fromLease})
@@ -38,9 +39,10 @@ public sealed interface Input {
 
   /**
    * Requests a change of membership (thesis §4). The answer is {@link Effect.Reconfigured} once the
-   * change is committed, or {@link Effect.Refused}. Only one voter may be added or removed at a time, and a
-   * new voter must be a learner that has caught up ({@link Raft#followers}). If the outcome of a
-   * change is unknown, the host may repeat the request. If the requested membership is already in force, the leader confirms it at once.
+   * change is committed, or {@link Effect.Refused}. Only one voter may be added or removed at a
+   * time, and a new voter must be a learner that has caught up ({@link Raft#followers}). If the
+   * outcome of a change is unknown, the host may repeat the request. If the requested membership is
+   * already in force, the leader confirms it at once.
    */
   record Reconfigure(long id, Membership next) implements Input {}
 
@@ -61,10 +63,11 @@ public sealed interface Input {
   record Persisted(long batch) implements Input {}
 
   /**
-   * Reports whether this peer's disk accepts new work. While the disk is busy, a leader refuses commands
-   * and a follower ignores entries. Work that was accepted before continues.
+   * Reports whether this peer's disk accepts new work. While the disk is busy, a leader refuses
+   * commands and a follower ignores entries. Work that was accepted before continues.
    *
-   * @param why the reason that clients see when their commands are refused; empty if the disk accepts work
+   * @param why the reason that clients see when their commands are refused; empty if the disk
+   *     accepts work
    */
   record DiskBusy(Optional<String> why) implements Input {}
 
@@ -76,7 +79,9 @@ public sealed interface Input {
 
   /**
    * Requests that the log is compacted up to {@code index}, or to the last applied entry if that is
-   * lower. The host decides how many applied entries it keeps for slow followers. The host must make sure that the state up to {@code index} survives a crash, because that state can no longer be rebuilt from the log.
+   * lower. The host decides how many applied entries it keeps for slow followers. The host must
+   * make sure that the state up to {@code index} survives a crash, because that state can no longer
+   * be rebuilt from the log.
    */
   record Compact(long index) implements Input {}
 
@@ -89,7 +94,9 @@ public sealed interface Input {
       implements Input {}
 
   /**
-   * Answers {@link Effect.ReadChunk} while the host is still looking for the chunk. The host interrupts the search so that other groups are not delayed, and continues when the chunk is requested again.
+   * Answers {@link Effect.ReadChunk} while the host is still looking for the chunk. The host
+   * interrupts the search so that other groups are not delayed, and continues when the chunk is
+   * requested again.
    */
   record ChunkSought(PeerId to, long offset) implements Input {}
 

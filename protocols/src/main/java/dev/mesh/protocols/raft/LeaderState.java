@@ -15,7 +15,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The leader's side of log replication (§5.3): tracks the followers, handles their answers, and records which rounds of heartbeats a majority has answered. {@link Replicator} sends what the
+ * The leader's side of log replication (§5.3): tracks the followers, handles their answers, and
+ * records which rounds of heartbeats a majority has answered. {@link Replicator} sends what the
  * followers lack. A replica creates a new instance each time it becomes the leader.
  */
 final class LeaderState {
@@ -289,7 +290,7 @@ final class LeaderState {
   boolean hasHeardMajority() {
     int heard = ownVote();
     for (Map.Entry<PeerId, Progress> follower : followers.entrySet()) {
-      if (!follower.getValue().wasHeard()) {
+      if (!follower.getValue().takeHeard()) {
         abandonSnapshot(follower.getKey());
       } else if (state.membership().isVoter(follower.getKey())) {
         heard++;
@@ -325,7 +326,9 @@ final class LeaderState {
     return ++round;
   }
 
-  /** Returns whether a majority has answered a heartbeat of {@code askedRound} or of a later round. */
+  /**
+   * Returns whether a majority has answered a heartbeat of {@code askedRound} or of a later round.
+   */
   boolean isAnswered(long askedRound) {
     int answers = ownVote();
     for (Map.Entry<PeerId, Progress> follower : followers.entrySet()) {

@@ -130,12 +130,14 @@ public sealed interface Message {
   /**
    * Answers a {@link ShortHeartbeat}.
    *
-   * @param term the sender's term; if this term is later than the leader's term, the leader steps down
+   * @param term the sender's term; if this term is later than the leader's term, the leader steps
+   *     down
    */
   record ShortHeartbeatResponse(long term) implements Message {}
 
   /**
-   * Carries one chunk of a snapshot (InstallSnapshot, §7). A chunk is empty only if the whole snapshot is empty.
+   * Carries one chunk of a snapshot (InstallSnapshot, §7). A chunk is empty only if the whole
+   * snapshot is empty.
    *
    * @param offset where the chunk begins in the snapshot, in bytes
    * @param checksum CRC-32C of the chunk, its offset, {@code last}, and the index and term of the

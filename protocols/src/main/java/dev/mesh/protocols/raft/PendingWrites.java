@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tracks the log records that are not written yet, the writes in progress, and the messages that must not leave
- * before a write is on disk. Votes and acknowledgements go through {@link #sendOnceDurable}.
+ * Tracks the log records that are not written yet, the writes in progress, and the messages that
+ * must not leave before a write is on disk. Votes and acknowledgements go through {@link
+ * #sendOnceDurable}.
  *
  * <p>Invariants: {@code persistedIndex <= lastIndex}; every held message waits for a batch that is
  * not yet on disk.
@@ -59,7 +60,10 @@ final class PendingWrites {
     return hardStateBatch <= persistedBatch;
   }
 
-  /** Records a new term or vote. If a vote directly follows a change of term, both are written as one record. */
+  /**
+   * Records a new term or vote. If a vote directly follows a change of term, both are written as
+   * one record.
+   */
   void hardState(HardState state) {
     int last = gathered.size() - 1;
     if (appended.isEmpty() && last >= 0 && gathered.get(last) instanceof LogRecord.TermAndVote) {

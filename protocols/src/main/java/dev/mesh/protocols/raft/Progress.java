@@ -70,7 +70,8 @@ final class Progress {
   /**
    * Creates the progress of a follower whose log is unknown.
    *
-   * @param incarnation the incarnation of the follower's replica; if empty, the incarnation is taken from the first answer
+   * @param incarnation the incarnation of the follower's replica; if empty, the incarnation is
+   *     taken from the first answer
    * @param lastIndex the last entry of the leader's log
    */
   Progress(RaftSettings settings, OptionalLong incarnation, long lastIndex) {
@@ -80,7 +81,10 @@ final class Progress {
     this.catchUp = new CatchUp(settings, lastIndex);
   }
 
-  /** Returns whether {@code answering} is the incarnation of the replica that this object tracks. If no incarnation is known yet, adopts {@code answering}. */
+  /**
+   * Returns whether {@code answering} is the incarnation of the replica that this object tracks. If
+   * no incarnation is known yet, adopts {@code answering}.
+   */
   boolean isOf(long answering) {
     if (incarnation.isEmpty()) {
       incarnation = OptionalLong.of(answering);
@@ -196,13 +200,13 @@ final class Progress {
     answeredRound = Math.max(answeredRound, round);
   }
 
-  /** Returns whether the follower has answered since the last call of {@link #wasHeard}. */
+  /** Returns whether the follower has answered since the last call of {@link #takeHeard}. */
   boolean isHeard() {
     return heard;
   }
 
   /** Returns whether the follower has answered since the last call. */
-  boolean wasHeard() {
+  boolean takeHeard() {
     heardBefore = heard;
     heard = false;
     return heardBefore;
@@ -226,7 +230,8 @@ final class Progress {
 
   /**
    * Returns whether the follower's log ends before an entry that it has acknowledged, because its
-   * disk was replaced by an older copy. Ignores the rejection of a message that may have been sent before that acknowledgement.
+   * disk was replaced by an older copy. Ignores the rejection of a message that may have been sent
+   * before that acknowledgement.
    */
   boolean hasForgotten(Message.AppendRejected answer) {
     boolean isShorter = answer.conflictTerm() == 0 && answer.conflictIndex() <= match;
@@ -319,9 +324,10 @@ final class Progress {
   }
 
   /**
-   * Decides whether a follower is fast enough to become a voter (thesis §4.2.1). Replication to the follower is divided into rounds; a round ends when the follower has all entries that the log had when
-   * the round began. The follower has caught up if its last round was shorter than an election
-   * timeout. Time is counted in heartbeats.
+   * Decides whether a follower is fast enough to become a voter (thesis §4.2.1). Replication to the
+   * follower is divided into rounds; a round ends when the follower has all entries that the log
+   * had when the round began. The follower has caught up if its last round was shorter than an
+   * election timeout. Time is counted in heartbeats.
    */
   static final class CatchUp {
     private final long heartbeatsAllowed;

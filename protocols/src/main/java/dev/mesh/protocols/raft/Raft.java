@@ -37,8 +37,9 @@ import java.util.Optional;
  * </ul>
  *
  * <p>The host passes inputs to {@link #step} and then calls {@link #flush} once for all of them, so
- * that many proposals share one write and one message to each follower. The host carries out the returned effects in order. An {@link IllegalStateException} means that an invariant is broken, and the host
- * must stop using this object.
+ * that many proposals share one write and one message to each follower. The host carries out the
+ * returned effects in order. An {@link IllegalStateException} means that an invariant is broken,
+ * and the host must stop using this object.
  *
  * <p>An idle group only exchanges heartbeats. {@link #stepIdle} handles them at almost no cost, so
  * that a peer can hold many groups.
@@ -260,7 +261,8 @@ public final class Raft {
   }
 
   /**
-   * Returns the index of the entry or snapshot that contains {@link #membership}; 0 for the initial membership.
+   * Returns the index of the entry or snapshot that contains {@link #membership}; 0 for the initial
+   * membership.
    */
   public long membershipIndex() {
     return state.memberships.latestIndex();

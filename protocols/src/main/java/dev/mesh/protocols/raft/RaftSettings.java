@@ -89,7 +89,8 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    * @param maxLogBytes the maximum size of the entries in memory, which pile up if the state
    *     machine is slow to store its state; above this, a leader refuses proposals and a follower
    *     ignores entries
-   * @param maxBytesPerApply the maximum size of the entries that the state machine gets at once; a larger entry is applied alone
+   * @param maxBytesPerApply the maximum size of the entries that the state machine gets at once; a
+   *     larger entry is applied alone
    */
   public record LogLimits(
       int maxEntryBytes, long maxUncommittedBytes, long maxLogBytes, int maxBytesPerApply) {
@@ -112,8 +113,8 @@ public record RaftSettings(Timing timing, Inflight inflight, LogLimits log, Read
    *     refused
    * @param fromLease whether a leader may answer reads without new heartbeats if it has just heard
    *     from a majority (thesis §6.4.1). Such reads are linearizable only while no two clocks of
-   *     the group drift apart by more than {@code leaseMarginMillis} within an election timeout. {@code fromLease}
-   *     must be the same at all members
+   *     the group drift apart by more than {@code leaseMarginMillis} within an election timeout.
+   *     {@code fromLease} must be the same at all members
    * @param leaseMarginMillis how much shorter a lease is than the minimum election timeout
    */
   public record Reads(int maxPending, boolean fromLease, long leaseMarginMillis) {

@@ -67,7 +67,8 @@ final class RaftState {
   }
 
   /**
-   * Completes the installation of a snapshot after a crash. If the state machine has installed a snapshot that the log has not recorded, records the snapshot in the log.
+   * Completes the installation of a snapshot after a crash. If the state machine has installed a
+   * snapshot that the log has not recorded, records the snapshot in the log.
    */
   private void adoptSnapshotThatTheLogMissed(SnapshotMark machine) {
     if (log.matches(machine.index(), machine.term())) {

@@ -13,10 +13,10 @@ import java.util.Optional;
  *
  * <p>With lease reads (thesis §6.4.1), an answered round also gives the leader a lease: the
  * majority elects nobody else until the minimum election timeout has passed since the round began
- * (thesis §4.2.3). The lease is shorter than that timeout by a safety margin. While the lease lasts, the
- * leader answers reads at once. Each read carries the time of the host's clock. A lease starts at
- * the last clock reading before its round, so it never ends too late. A leader that asks another
- * peer to campaign (thesis §3.10) has no lease for the rest of its term.
+ * (thesis §4.2.3). The lease is shorter than that timeout by a safety margin. While the lease
+ * lasts, the leader answers reads at once. Each read carries the time of the host's clock. A lease
+ * starts at the last clock reading before its round, so it never ends too late. A leader that asks
+ * another peer to campaign (thesis §3.10) has no lease for the rest of its term.
  */
 final class ReadIndex {
   private final RaftState state;

@@ -14,8 +14,8 @@ import java.util.TreeMap;
  * Changes of membership on the leader (thesis §4.1 to §4.3). {@link #objectionTo} has the rules:
  *
  * <ul>
- *   <li>Only one voter is added or removed at a time, so that every majority before the change shares a voter
- *       with every majority after it.
+ *   <li>Only one voter is added or removed at a time, so that every majority before the change
+ *       shares a voter with every majority after it.
  *   <li>A change starts only when the previous one is committed.
  *   <li>A change starts only when an entry of the leader's own term is committed. Otherwise two
  *       leaders could change the same old membership into two memberships whose majorities share no

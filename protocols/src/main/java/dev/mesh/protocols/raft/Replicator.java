@@ -11,7 +11,8 @@ import java.util.Map;
  * {@link Progress} says which entries the follower lacks and how much may be in flight.
  *
  * <p>The leader sends entries while its own write is under way: in the commit rule its disk counts
- * like any other voter's. Followers learn the commit index with the next entries or heartbeat; a separate commit message would double the traffic of a single command.
+ * like any other voter's. Followers learn the commit index with the next entries or heartbeat; a
+ * separate commit message would double the traffic of a single command.
  */
 final class Replicator {
   /** The kind of heartbeat that is due. */
@@ -19,7 +20,8 @@ final class Replicator {
     NONE,
     /**
      * The timer has fired. Followers that lack nothing get a short heartbeat, which costs almost
-     * nothing, so that a peer can hold many groups. If a follower does not answer, the leader sends it a full heartbeat.
+     * nothing, so that a peer can hold many groups. If a follower does not answer, the leader sends
+     * it a full heartbeat.
      */
     TIMED,
     /** Each follower has to confirm the current round, so all get full heartbeats. */

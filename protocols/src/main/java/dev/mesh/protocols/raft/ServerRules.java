@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 
 /**
  * The rules for all servers (Figure 2; §5.1): which messages count, how a later term ends a role,
- * and what a timer means in each role. {@link #dispatch} passes each message to the class that handles it.
+ * and what a timer means in each role. {@link #dispatch} passes each message to the class that
+ * handles it.
  */
 final class ServerRules {
   private final RaftState state;
@@ -135,15 +136,17 @@ final class ServerRules {
    * Answers a short heartbeat. A leader of an earlier term learns from the answer that it has been
    * replaced.
    */
-  private void shortHeartbeatReceived(PeerId from, Message.ShortHeartbeat word) {
-    if (acknowledgesLeader(from, word)) {
+  private void shortHeartbeatReceived(PeerId from, Message.ShortHeartbeat request) {
+    if (acknowledgesLeader(from, request)) {
       appends.confirm(from);
     } else {
       state.outbox.send(from, new Message.ShortHeartbeatResponse(state.term()));
     }
   }
 
-  /** Handles an answer by running {@code rule}, if this replica is the leader of the answer's term. */
+  /**
+   * Handles an answer by running {@code rule}, if this replica is the leader of the answer's term.
+   */
   private void ifAsked(PeerId from, Message answer, Consumer<LeaderState> rule) {
     if (answer.term() == state.term()) {
       leadership.filter(leader -> leader.isReplicatingTo(from)).ifPresent(rule);

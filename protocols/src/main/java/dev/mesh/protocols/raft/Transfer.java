@@ -12,7 +12,8 @@ import java.util.function.LongFunction;
  * has the whole log, and asks it to campaign at once. After an election timeout the leader gives
  * up.
  *
- * <p>A leader that is about to stop transfers its leadership without a request. If the first target does not take over, the leader tries another voter.
+ * <p>A leader that is about to stop transfers its leadership without a request. If the first target
+ * does not take over, the leader tries another voter.
  */
 final class Transfer {
   /**
@@ -76,7 +77,8 @@ final class Transfer {
   }
 
   /**
-   * Keeps a proposal until the transfer has ended. This replica then accepts the proposal if it still leads, and refuses the proposal otherwise.
+   * Keeps a proposal until the transfer has ended. This replica then accepts the proposal if it
+   * still leads, and refuses the proposal otherwise.
    */
   void hold(Input.Propose proposal) {
     int size = proposal.payload().length();

@@ -6,8 +6,8 @@ import java.util.Map;
 
 /**
  * This peer's observations of one other peer: the weights of good and bad events (Jøsang and
- * Ismail, The Beta Reputation System, 2002, §3). Both weights decay over time, so a score returns to neutral
- * if nothing new happens. Times are milliseconds of a monotonic clock.
+ * Ismail, The Beta Reputation System, 2002, §3). Both weights decay over time, so a score returns
+ * to neutral if nothing new happens. Times are milliseconds of a monotonic clock.
  */
 final class Experience {
   /** The prior weight of both good and bad events. It makes the score neutral before any event. */

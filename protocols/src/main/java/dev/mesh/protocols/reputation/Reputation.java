@@ -16,15 +16,17 @@ import java.util.TreeMap;
  *
  * <ul>
  *   <li>A peer's opinion of itself never counts.
- *   <li>The opinions about a peer are combined into their weighted median. The weight of an opinion is this
- *       peer's own score of the reporter (the peer that holds the opinion). So liars with less than
- *       half of the weight cannot move the result out of the range of the honest opinions.
+ *   <li>The opinions about a peer are combined into their weighted median. The weight of an opinion
+ *       is this peer's own score of the reporter (the peer that holds the opinion). So liars with
+ *       less than half of the weight cannot move the result out of the range of the honest
+ *       opinions.
  *   <li>The total weight of all opinions about a peer is limited to the weight of {@value
  *       #MAX_HEARSAY} events, so that this peer's own experience prevails in the end.
  * </ul>
  *
- * <p>Used by one thread at a time. Holds experience of at most {@value #MAX_SUBJECTS} peers. Also holds the opinions of at most {@value #MAX_SUBJECTS} reporters, up to {@value #MAX_OPINIONS} opinions each. Times are milliseconds of a
- * monotonic clock.
+ * <p>Used by one thread at a time. Holds experience of at most {@value #MAX_SUBJECTS} peers. Also
+ * holds the opinions of at most {@value #MAX_SUBJECTS} reporters, up to {@value #MAX_OPINIONS}
+ * opinions each. Times are milliseconds of a monotonic clock.
  */
 public final class Reputation {
   public static final int MAX_SUBJECTS = 1024;

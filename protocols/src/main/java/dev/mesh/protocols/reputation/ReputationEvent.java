@@ -22,10 +22,15 @@ public enum ReputationEvent {
   BYZANTINE_MESSAGE(Aspect.CONDUCT, false, 16),
   /** The peer suspected a live peer. The reason is often a bad link. */
   FALSE_ACCUSATION(Aspect.CONDUCT, false, 0.5),
-  /** The peer suspected a live peer, and has lately suspected most of the peers that it observes. */
+  /**
+   * The peer suspected a live peer, and has lately suspected most of the peers that it observes.
+   */
   FALSE_ACCUSATION_OF_MOST(Aspect.CONDUCT, false, 1);
 
-  /** A category of events. Aspects are counted separately, so that many heartbeats do not make up for failed tasks. */
+  /**
+   * A category of events. Aspects are counted separately, so that many heartbeats do not make up
+   * for failed tasks.
+   */
   enum Aspect {
     TASKS(16),
     HEARTBEATS(8),

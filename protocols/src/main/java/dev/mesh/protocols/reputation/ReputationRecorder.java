@@ -8,6 +8,9 @@ import dev.mesh.protocols.PeerId;
  */
 @FunctionalInterface
 public interface ReputationRecorder {
-  /** Records an event observed about the peer {@code subject}; {@code times} is the number of occurrences. */
+  /**
+   * Records an event observed about the peer {@code subject}; {@code times} is the number of
+   * occurrences.
+   */
   void record(PeerId subject, ReputationEvent event, int times);
 }

@@ -16,7 +16,8 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * The measurements of a simulation of failure detectors. The mesh first runs idle, to measure traffic and false alarms. Then some peers crash.
+ * The measurements of a simulation of failure detectors. The mesh first runs idle, to measure
+ * traffic and false alarms. Then some peers crash.
  *
  * @param crashes the number of peers that crashed
  * @param delays how soon the crashes were noticed
@@ -75,7 +76,8 @@ public record DetectionFigures(
    * Runs the scenario and returns the measurements.
    *
    * @param quiet how long the mesh runs before the first crash
-   * @param crashes the number of peers that crash, spread over one heartbeat interval; fewer than half of all peers
+   * @param crashes the number of peers that crash, spread over one heartbeat interval; fewer than
+   *     half of all peers
    * @param bytesOf the size of a message on the wire
    */
   public static DetectionFigures measure(

@@ -122,7 +122,8 @@ public final class GossipSimulation {
    * How an update spread through the mesh.
    *
    * @param holders the number of peers that had the update after each round
-   * @param rounds the number of rounds until all peers had the update; empty if the round limit was reached first
+   * @param rounds the number of rounds until all peers had the update; empty if the round limit was
+   *     reached first
    * @param traffic the traffic until then, including remaining rumours of earlier updates
    */
   public record Spread(List<Integer> holders, OptionalInt rounds, Traffic traffic) {

@@ -10,7 +10,9 @@ import java.util.function.ToIntFunction;
  * The measurements of a simulated overlay: while nothing happened, after a third of the peers
  * failed at once, and under churn.
  *
- * @param connectedUnderChurn the share of peers, in [0, 1], in the largest connected part of the mesh, in the worst round under churn. Churn replaces {@value #CHURN_PERCENT}% of the peers in each round. Peers in their first ten rounds count as connected
+ * @param connectedUnderChurn the share of peers, in [0, 1], in the largest connected part of the
+ *     mesh, in the worst round under churn. Churn replaces {@value #CHURN_PERCENT}% of the peers in
+ *     each round. Peers in their first ten rounds count as connected
  */
 public record OverlayFigures(
     Setup setup, Idle idle, MassFailure massFailure, double connectedUnderChurn) {
@@ -28,12 +30,14 @@ public record OverlayFigures(
       double messages, double bytes, int cutPoints, int fewestNeighbours, int mostNeighbours) {}
 
   /**
-   * The overlay after a third of the peers have failed at once. Each {@code roundsUntil...} value is empty if the simulation ended before the condition was met.
+   * The overlay after a third of the peers have failed at once. Each {@code roundsUntil...} value
+   * is empty if the simulation ended before the condition was met.
    *
    * @param stillConnected the share of the survivors, in [0, 1], that were in the largest connected
    *     part right after the failure
    * @param roundsUntilConnected the number of rounds until all survivors were connected
-   * @param roundsUntilRepaired the number of rounds until every peer had its successor on the ring, an allowed number of neighbours, and a neighbour in another zone
+   * @param roundsUntilRepaired the number of rounds until every peer had its successor on the ring,
+   *     an allowed number of neighbours, and a neighbour in another zone
    */
   public record MassFailure(
       double stillConnected, OptionalInt roundsUntilConnected, OptionalInt roundsUntilRepaired) {}

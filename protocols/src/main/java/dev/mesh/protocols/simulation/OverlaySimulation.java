@@ -35,8 +35,8 @@ public final class OverlaySimulation {
    * The state of the overlay.
    *
    * @param largest the share of live peers in the largest component
-   * @param cutOff the number of peers that are outside the largest component although they joined at least ten rounds
-   *     ago
+   * @param cutOff the number of peers that are outside the largest component although they joined
+   *     at least ten rounds ago
    * @param cutPoints the number of peers whose loss would split their component
    * @param degrees a histogram: element i is the number of peers with i neighbours
    */
@@ -240,7 +240,10 @@ public final class OverlaySimulation {
     return limit;
   }
 
-  /** Runs until all live peers are connected and returns the number of rounds, at most {@code limit}. */
+  /**
+   * Runs until all live peers are connected and returns the number of rounds, at most {@code
+   * limit}.
+   */
   public int roundsUntilConnected(int limit) {
     for (int rounds = 0; rounds < limit; rounds++) {
       if (measure().isConnected()) {
@@ -251,7 +254,10 @@ public final class OverlaySimulation {
     return limit;
   }
 
-  /** Measures the overlay. A connection counts if both peers are alive and list each other as neighbours. */
+  /**
+   * Measures the overlay. A connection counts if both peers are alive and list each other as
+   * neighbours.
+   */
   public Measured measure() {
     List<Integer> living = living();
     Map<Integer, Integer> vertices = new HashMap<>();

@@ -47,7 +47,10 @@ public record OutcomeCounts(Map<String, Long> counts, String latestMetadata) {
     return counts.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Predicts the next outcome, with Wilson's score interval (1927). Returns empty if no outcome has been reported. */
+  /**
+   * Predicts the next outcome, with Wilson's score interval (1927). Returns empty if no outcome has
+   * been reported.
+   */
   public Optional<Prediction> predict() {
     double n = total();
     return counts.entrySet().stream()

@@ -26,7 +26,8 @@ public sealed interface Answer {
   /**
    * The tasks that match a {@link Call.ListTasks}, in the order of their ids.
    *
-   * @param isCut whether the list was truncated to fit into a message. To get the rest, ask for the tasks after the last listed id
+   * @param isCut whether the list was truncated to fit into a message. To get the rest, ask for the
+   *     tasks after the last listed id
    */
   record Listed(long call, List<TaskView> tasks, boolean isCut) implements Answer {
     /** The size after which a list is cut, so that it fits into a message. */
@@ -53,8 +54,8 @@ public sealed interface Answer {
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
 
   /**
-   * The tasks that can be claimed now, highest priority first, and the tasks that the caller's session
-   * holds.
+   * The tasks that can be claimed now, highest priority first, and the tasks that the caller's
+   * session holds.
    */
   record Ready(long call, List<Preview> ready, List<Preview> held) implements Answer {}
 
@@ -102,8 +103,8 @@ public sealed interface Answer {
     }
 
     /**
-     * Returns the view without the payload, which the submitter already has, and with only the beginning of each
-     * step's result.
+     * Returns the view without the payload, which the submitter already has, and with only the
+     * beginning of each step's result.
      */
     public TaskView withoutPayload() {
       return new TaskView(record.withoutData(), startedAt, progress, why);

@@ -72,7 +72,8 @@ public sealed interface Call {
    * Asks for waiting tasks, for a program outside the mesh. The ledger answers when there is a
    * task, or after {@code waitMillis}. A claim for a specific task is answered at once.
    *
-   * @param worker the program's worker id, which has the program's name and uses the number of this call as its incarnation
+   * @param worker the program's worker id, which has the program's name and uses the number of this
+   *     call as its incarnation
    * @param ownsSession whether the worker's session was opened for this claim alone
    * @param repeated whether an earlier answer may have been lost
    */

@@ -56,7 +56,8 @@ public final class KnownLeader {
   }
 
   /**
-   * Guesses the next leader: the peer that was named in {@link #deniedBy}, or else each member in turn. Returns whether there is a peer to try.
+   * Guesses the next leader: the peer that was named in {@link #deniedBy}, or else each member in
+   * turn. Returns whether there is a peer to try.
    */
   public boolean tryNext(List<PeerId> members) {
     Optional<PeerId> next = named;

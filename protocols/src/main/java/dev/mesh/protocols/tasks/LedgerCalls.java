@@ -12,8 +12,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The calls from this peer's applications to the ledger. A call is sent to the ledger's leader. Until the call is answered or its caller gives up, it is repeated every {@value #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe. Times are wall clock
- * milliseconds.
+ * The calls from this peer's applications to the ledger. A call is sent to the ledger's leader.
+ * Until the call is answered or its caller gives up, it is repeated every {@value
+ * #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe.
+ * Times are wall clock milliseconds.
  */
 public final class LedgerCalls {
   /**
@@ -47,7 +49,10 @@ public final class LedgerCalls {
     /** When the call was sent. */
     long at;
 
-    /** Whether the ledger has accepted the task, so that the call now only waits for the task to end. */
+    /**
+     * Whether the ledger has accepted the task, so that the call now only waits for the task to
+     * end.
+     */
     boolean taken;
 
     /** Whether the call counts as in flight. A call that waits for tasks does not count. */
@@ -149,7 +154,8 @@ public final class LedgerCalls {
   }
 
   /**
-   * Returns whether the ledger has yet to accept a predecessor of the task. Only predecessors that this peer submitted earlier count.
+   * Returns whether the ledger has yet to accept a predecessor of the task. Only predecessors that
+   * this peer submitted earlier count.
    */
   private boolean isAfterOpenSubmission(Call call) {
     Set<String> ids = new HashSet<>(((Call.Submit) call).content().readSpec().after().tasks());

@@ -11,9 +11,9 @@ import java.util.function.LongFunction;
  * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader
  * has received that bid.
  *
- * <p>A peer has one slot for each task that it can run at the same time. It also offers a queue, so that short tasks arrive in batches. The
- * queue holds as many tasks as the peer runs in {@value #QUEUE_MILLIS} ms. Long tasks are therefore
- * rarely queued at a busy peer.
+ * <p>A peer has one slot for each task that it can run at the same time. It also offers a queue, so
+ * that short tasks arrive in batches. The queue holds as many tasks as the peer runs in {@value
+ * #QUEUE_MILLIS} ms. Long tasks are therefore rarely queued at a busy peer.
  */
 final class Offer {
   private static final int QUEUE_MILLIS = 20;
@@ -71,7 +71,8 @@ final class Offer {
   }
 
   /**
-   * Records that all slots have been busy with the same runs for this long. In this way, long runs shorten the offered queue even before they end.
+   * Records that all slots have been busy with the same runs for this long. In this way, long runs
+   * shorten the offered queue even before they end.
    */
   void slotsBusyFor(long millis) {
     if (millis >= LONG_MILLIS) {

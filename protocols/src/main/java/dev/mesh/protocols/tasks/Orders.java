@@ -13,9 +13,10 @@ import java.util.List;
  *     peers may deliver orders late, when the worker has already restarted
  * @param awardsSent the number of awards (task assignments) that this leader has sent to the
  *     worker, including those in this message. The number shows the worker which awards are late or
- *     duplicates. The worker repeats the number in its {@link WorkerReport}, so that the leader knows which
- *     awards the report covers
- * @param bid the number of the latest {@link WorkerReport.StandingBid} that the leader has received; 0 for none
+ *     duplicates. The worker repeats the number in its {@link WorkerReport}, so that the leader
+ *     knows which awards the report covers
+ * @param bid the number of the latest {@link WorkerReport.StandingBid} that the leader has
+ *     received; 0 for none
  * @param awards tasks to run; a repeated award has no effect
  * @param confirmed results that the worker can drop, because the ledger has committed or rejected
  *     them
@@ -40,7 +41,8 @@ public record Orders(
   }
 
   /**
-   * Returns one part of orders that are too large for one message. The awards are spread over the parts; all other lists go into the first part.
+   * Returns one part of orders that are too large for one message. The awards are spread over the
+   * parts; all other lists go into the first part.
    *
    * @param later the number of awards in the parts that follow
    */

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A worker's record of its recent runs, for each kind of task. The record is sent as part of the worker's {@link WorkerReport.StandingBid}, so it survives a change of the ledger's leader.
+ * A worker's record of its recent runs, for each kind of task. The record is sent as part of the
+ * worker's {@link WorkerReport.StandingBid}, so it survives a change of the ledger's leader.
  */
 final class PerformanceByKind {
   /**

@@ -20,10 +20,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The tasks that the ledger has awarded (assigned) to this peer. The host runs their handlers in order, as
- * many at once as the peer has slots. Each award runs at most once. Its result, and the results of
- * its steps, are kept until the ledger confirms them. Unconfirmed results are sent again every {@value #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe. Times are wall
- * clock milliseconds.
+ * The tasks that the ledger has awarded (assigned) to this peer. The host runs their handlers in
+ * order, as many at once as the peer has slots. Each award runs at most once. Its result, and the
+ * results of its steps, are kept until the ledger confirms them. Unconfirmed results are sent again
+ * every {@value #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not
+ * thread-safe. Times are wall clock milliseconds.
  *
  * <p>{@link Offer} decides how many tasks the peer asks for.
  */
@@ -53,7 +54,10 @@ public final class Worker {
     /** The finished steps that the ledger has not stored yet, by name. */
     final Map<String, Result> steps = new LinkedHashMap<>();
 
-    /** The time of the latest report of this task; before the first report, the time when the award arrived. */
+    /**
+     * The time of the latest report of this task; before the first report, the time when the award
+     * arrived.
+     */
     long reportedAt;
 
     /** Whether the present state of the task was reported. */
@@ -77,7 +81,8 @@ public final class Worker {
     }
 
     /**
-     * Returns the result if it can be reported now. A failed or suspended handler may run again, so its result is held back until the ledger has stored its steps.
+     * Returns the result if it can be reported now. A failed or suspended handler may run again, so
+     * its result is held back until the ledger has stored its steps.
      */
     Optional<Result> resultToReport() {
       return result.filter(it -> it.outcome() == Outcome.SUCCESS || steps.isEmpty());
@@ -98,7 +103,8 @@ public final class Worker {
   private List<AwardedTask> arrived = new ArrayList<>();
 
   /**
-   * The number of awards that are running or waiting for a slot, including awards that are no longer wanted.
+   * The number of awards that are running or waiting for a slot, including awards that are no
+   * longer wanted.
    */
   private int held;
 
@@ -148,7 +154,8 @@ public final class Worker {
   /**
    * Carries out the orders of the ledger's leader.
    *
-   * @param withdraw a function that removes an award from the host's queue, or returns false if the run has already started
+   * @param withdraw a function that removes an award from the host's queue, or returns false if the
+   *     run has already started
    * @return the runs to stop, because their results are no longer wanted
    */
   public List<AwardId> receive(Orders orders, Predicate<AwardId> withdraw, long now) {

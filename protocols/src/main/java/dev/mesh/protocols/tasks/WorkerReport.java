@@ -15,7 +15,8 @@ import java.util.Set;
  *
  * @param bid the worker's offer to run tasks; empty if the leader already has the latest bid
  * @param held the number of tasks that the worker holds
- * @param awardsSeen the latest {@link Orders#awardsSent} that the worker had received when it counted {@code held}
+ * @param awardsSeen the latest {@link Orders#awardsSent} that the worker had received when it
+ *     counted {@code held}
  * @param results the results of handlers and of their steps
  * @param running tasks that the worker has held for a while
  * @param returned tasks that the worker gives back to the ledger

@@ -15,7 +15,8 @@
  * <p>The package {@code ledger} has the entries of the log and the state that follows from them.
  * This package has the messages, and the parts that every peer has: its calls and its worker.
  *
- * <p>All classes here are pure state machines: the host passes in messages, the time and committed entries, and carries out the returned effects. {@code TaskSimulationTest} runs them together while
- * messages are lost, peers crash and leaders change.
+ * <p>All classes here are pure state machines: the host passes in messages, the time and committed
+ * entries, and carries out the returned effects. {@code TaskSimulationTest} runs them together
+ * while messages are lost, peers crash and leaders change.
  */
 package dev.mesh.protocols.tasks;

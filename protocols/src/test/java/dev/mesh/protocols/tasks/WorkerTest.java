@@ -159,7 +159,7 @@ class WorkerTest {
     worker.tick(100);
     assertEquals(1, worker.report(100).orElseThrow().running().size());
     worker.tick(200);
-    assertEquals(Optional.empty(), worker.report(200));
+    assertEquals(List.of(), worker.report(200).orElseThrow().running());
     worker.tick(3_200);
     assertEquals(1, worker.report(3_200).orElseThrow().running().size());
   }
@@ -296,6 +296,7 @@ class WorkerTest {
   void withdrawsItsQueueWhileLongRunsTakeAllSlots() {
     order(award("endless", 1));
     start("endless", 1);
+    worker.leaderChanged(1);
     assertEquals(1, bidAt(50).queue());
     assertEquals(0, bidAt(200).queue());
   }

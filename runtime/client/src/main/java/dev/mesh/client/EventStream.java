@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads server-sent events from a peer. If the connection breaks, the next read resumes after the last event received.
- * Used by one thread.
+ * Reads server-sent events from a peer. If the connection breaks, the next read resumes after the
+ * last event received. Used by one thread.
  */
 public final class EventStream {
   private static final String EVENT = "event: ";
@@ -41,7 +41,8 @@ public final class EventStream {
    * Reads until the stream ends.
    *
    * @return whether the stream had any content
-   * @throws IOException if the connection broke; the listener has received all events up to the break
+   * @throws IOException if the connection broke; the listener has received all events up to the
+   *     break
    * @throws ClientException if the peer reports an error, or no peer answers
    */
   public boolean read() throws IOException {
@@ -58,7 +59,10 @@ public final class EventStream {
     return hasContent;
   }
 
-  /** Reads events forever. Reconnects whenever the connection breaks, and fails when no peer answers. */
+  /**
+   * Reads events forever. Reconnects whenever the connection breaks, and fails when no peer
+   * answers.
+   */
   public void follow(Consumer<String> onBreak) {
     boolean hasContent = true;
     while (hasContent) {

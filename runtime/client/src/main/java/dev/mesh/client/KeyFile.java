@@ -28,7 +28,8 @@ import javax.net.ssl.TrustManagerFactory;
  * certificate, and the certificate of the mesh's certificate authority (CA). A client's file has
  * only the CA's certificate.
  *
- * @param chain the certificate chain, with the owner's certificate first and the CA's certificate last
+ * @param chain the certificate chain, with the owner's certificate first and the CA's certificate
+ *     last
  */
 public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
   private static final String KEY = "PRIVATE KEY";
@@ -91,7 +92,10 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
         .toList();
   }
 
-  /** Checks the signatures, to find mistakes that would otherwise show up only as failed TLS handshakes. */
+  /**
+   * Checks the signatures, to find mistakes that would otherwise show up only as failed TLS
+   * handshakes.
+   */
   private void checkSignatures() throws GeneralSecurityException {
     if (authority().getBasicConstraints() < 0) {
       throw new GeneralSecurityException("it does not end with the certificate of a CA");
@@ -130,7 +134,8 @@ public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
   }
 
   /**
-   * Creates a TLS context that trusts only the CA. If the file has a private key, the context also presents the owner's certificate.
+   * Creates a TLS context that trusts only the CA. If the file has a private key, the context also
+   * presents the owner's certificate.
    */
   public SSLContext newContext() {
     try {

@@ -135,7 +135,9 @@ public final class MeshClient {
     return json(send(new Call("DELETE", path, Duration.ZERO, JSON, BodyPublishers.noBody())));
   }
 
-  /** Posts JSON objects, one per line, and returns one answer for each object, in the same order. */
+  /**
+   * Posts JSON objects, one per line, and returns one answer for each object, in the same order.
+   */
   public List<JsonNode> postLines(String path, List<? extends JsonNode> lines) {
     StringBuilder body = new StringBuilder();
     lines.forEach(line -> body.append(line).append('\n'));
@@ -156,7 +158,8 @@ public final class MeshClient {
   }
 
   /**
-   * Sends a write that must not take effect twice. The request is not repeated if a peer may already have executed it.
+   * Sends a write that must not take effect twice. The request is not repeated if a peer may
+   * already have executed it.
    *
    * @param headers additional headers
    */
@@ -173,8 +176,9 @@ public final class MeshClient {
   }
 
   /**
-   * Sends a Model Context Protocol message, and returns the answer. As with {@link #write}, the request is not repeated if a peer may already have executed it. The
-   * answer to a notification is an empty text.
+   * Sends a Model Context Protocol message, and returns the answer. As with {@link #write}, the
+   * request is not repeated if a peer may already have executed it. The answer to a notification is
+   * an empty text.
    *
    * @param query the URL's query, without the question mark
    */
@@ -196,7 +200,10 @@ public final class MeshClient {
     return send(call, BodyHandlers.ofByteArray(), bytes -> bytes);
   }
 
-  /** Sends a GET request, and returns the answer as a stream, which may be endless. The caller must close the stream. */
+  /**
+   * Sends a GET request, and returns the answer as a stream, which may be endless. The caller must
+   * close the stream.
+   */
   InputStream stream(String path, Map<String, String> headers) {
     Call call = new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), headers, true);
     return send(call, BodyHandlers.ofInputStream(), MeshClient::readAll).body();
@@ -208,7 +215,8 @@ public final class MeshClient {
   }
 
   /**
-   * Returns the first successful answer. When the retry time-out expires, throws an exception that says why each peer failed.
+   * Returns the first successful answer. When the retry time-out expires, throws an exception that
+   * says why each peer failed.
    *
    * @param content reads the bytes of a body
    */
@@ -260,7 +268,10 @@ public final class MeshClient {
     }
   }
 
-  /** Returns whether the body is a JSON-RPC error. {@link #callMcp} returns such an error as a normal answer. */
+  /**
+   * Returns whether the body is a JSON-RPC error. {@link #callMcp} returns such an error as a
+   * normal answer.
+   */
   private static boolean isRpcError(Call call, HttpResponse<?> response) {
     return call.path().startsWith(MCP)
         && response.body() instanceof byte[] body

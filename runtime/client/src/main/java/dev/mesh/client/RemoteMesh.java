@@ -15,8 +15,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A client for the tasks and the shared memory of a mesh. Calls block, and fail with {@link ClientException}.
- * Thread-safe.
+ * A client for the tasks and the shared memory of a mesh. Calls block, and fail with {@link
+ * ClientException}. Thread-safe.
  */
 public record RemoteMesh(MeshClient client) {
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);

@@ -10,7 +10,8 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * The replicated state machine of the benchmark: counts commands, and answers each command with the new count.
+ * The replicated state machine of the benchmark: counts commands, and answers each command with the
+ * new count.
  */
 public final class BenchCounter implements ReplicatedMachine {
   public static final String GROUP = "bench";

@@ -10,7 +10,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh bench locks}: measures how fast sessions acquire and release locks in a mesh of three peers.
+ * {@code mesh bench locks}: measures how fast sessions acquire and release locks in a mesh of three
+ * peers.
  */
 @Command(
     name = "locks",

@@ -128,7 +128,7 @@ final class BenchMesh implements AutoCloseable {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_TIMEOUT.toNanos()) {
       for (int peer = 0; peer < mesh.size(); peer++) {
-        if (commits(peer)) {
+        if (canCommit(peer)) {
           return peer;
         }
       }
@@ -138,7 +138,7 @@ final class BenchMesh implements AutoCloseable {
         ExitCode.TIMED_OUT, "the group elected no leader within " + READY_TIMEOUT);
   }
 
-  private boolean commits(int peer) {
+  private boolean canCommit(int peer) {
     OptionalInt port = port(peer);
     return port.isPresent() && send(port.getAsInt(), new byte[1]) > 0;
   }

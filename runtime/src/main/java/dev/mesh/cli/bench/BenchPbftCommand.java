@@ -37,7 +37,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh bench pbft}: measures a counter with four replicas. Each replica runs on a full peer in a separate process. The benchmark process is the client, and signs each request with its own key.
+ * {@code mesh bench pbft}: measures a counter with four replicas. Each replica runs on a full peer
+ * in a separate process. The benchmark process is the client, and signs each request with its own
+ * key.
  */
 @Command(
     name = "pbft",

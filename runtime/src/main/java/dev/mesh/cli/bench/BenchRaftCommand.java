@@ -16,7 +16,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh bench raft}: measures a counter that three peers replicate through the public API. Each peer is a process of its own. The benchmark process is a closed-loop client: each answer triggers the next command.
+ * {@code mesh bench raft}: measures a counter that three peers replicate through the public API.
+ * Each peer is a process of its own. The benchmark process is a closed-loop client: each answer
+ * triggers the next command.
  */
 @Command(
     name = "raft",

@@ -19,8 +19,10 @@ import java.util.function.LongSupplier;
 /**
  * A thin TCP server through which the benchmark's client reaches a peer.
  *
- * <p>A request is a length (4 bytes), a request number (8 bytes) and a body of that length. A response is the request number and the service's answer (8 bytes each). If the request fails, {@link #FAILED} replaces the service's answer.
- * A request without a body asks for the number of fsyncs that this peer has done.
+ * <p>A request is a length (4 bytes), a request number (8 bytes) and a body of that length. A
+ * response is the request number and the service's answer (8 bytes each). If the request fails,
+ * {@link #FAILED} replaces the service's answer. A request without a body asks for the number of
+ * fsyncs that this peer has done.
  */
 public final class BenchServer {
   public static final long FAILED = -1;

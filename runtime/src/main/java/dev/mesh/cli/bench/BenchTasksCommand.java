@@ -17,8 +17,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code mesh bench tasks}: measures how many tasks per second three peers take from submission to result. Each peer is a separate process. With {@code --failover}, it measures how soon the tasks of a
- * killed or frozen peer run on another peer, with the settings of {@code config/fast.conf}.
+ * {@code mesh bench tasks}: measures how many tasks per second three peers take from submission to
+ * result. Each peer is a separate process. With {@code --failover}, it measures how soon the tasks
+ * of a killed or frozen peer run on another peer, with the settings of {@code config/fast.conf}.
  */
 @Command(
     name = "tasks",
@@ -29,7 +30,10 @@ public final class BenchTasksCommand implements Callable<Integer> {
   private static final int RUNS = 5;
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
-  /** The number of task slots of each peer. One peer can run all tasks of a {@link FailoverRun}, so no task waits for a slot after a failure. */
+  /**
+   * The number of task slots of each peer. One peer can run all tasks of a {@link FailoverRun}, so
+   * no task waits for a slot after a failure.
+   */
   private static final int SLOTS = 2 * FailoverRun.TASKS;
 
   private static final String SETTINGS =

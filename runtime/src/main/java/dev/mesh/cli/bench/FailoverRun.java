@@ -30,7 +30,8 @@ final class FailoverRun {
   static final int TASKS = 24;
 
   /**
-   * The duration of each long-running task. It is longer than a failover, so that a frozen peer is still running its tasks when it resumes.
+   * The duration of each long-running task. It is longer than a failover, so that a frozen peer is
+   * still running its tasks when it resumes.
    */
   private static final String TASK_TIME = "PT12S";
 
@@ -132,7 +133,10 @@ final class FailoverRun {
     return ids.stream().filter(id -> peers.get(id).equals(victimId)).toList();
   }
 
-  /** Waits until these tasks run on other peers, and returns the time at which the last task started there. */
+  /**
+   * Waits until these tasks run on other peers, and returns the time at which the last task started
+   * there.
+   */
   private Instant awaitElsewhere(List<String> lost) {
     List<Instant> starts = new ArrayList<>();
     awaitEach(

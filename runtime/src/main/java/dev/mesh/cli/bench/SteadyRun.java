@@ -14,8 +14,8 @@ final class SteadyRun {
 
   /**
    * The peers are warm after this many consecutive warm-up steps without an improvement. An
-   * improvement means that the throughput or the 99th-percentile latency got better by the factor {@link
-   * #BETTER}.
+   * improvement means that the throughput or the 99th-percentile latency got better by the factor
+   * {@link #BETTER}.
    */
   private static final int STEADY_STEPS = 3;
 

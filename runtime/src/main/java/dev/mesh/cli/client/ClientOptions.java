@@ -14,8 +14,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options {@code --mesh}, {@code --keys} and {@code --json} of every command that sends requests to a peer.
- * Gives the command its {@link MeshClient} and its {@link Console}.
+ * The options {@code --mesh}, {@code --keys} and {@code --json} of every command that sends
+ * requests to a peer. Gives the command its {@link MeshClient} and its {@link Console}.
  */
 public final class ClientOptions {
   @Spec(Spec.Target.MIXEE)
@@ -50,7 +50,10 @@ public final class ClientOptions {
     return Console.of(command);
   }
 
-  /** Prints the field {@code message} of a peer's answer, or the whole answer if {@code --json} is given. */
+  /**
+   * Prints the field {@code message} of a peer's answer, or the whole answer if {@code --json} is
+   * given.
+   */
   public void printMessage(JsonNode answer) {
     print(answer, answer.path("message").asText());
   }
@@ -75,7 +78,8 @@ public final class ClientOptions {
   }
 
   /**
-   * Returns a client that asks the next peer if the current peer does not answer within {@code answerTimeout}.
+   * Returns a client that asks the next peer if the current peer does not answer within {@code
+   * answerTimeout}.
    */
   public MeshClient client(Duration retryTimeout, Duration answerTimeout) {
     return new MeshClient(peers(), credentials(), retryTimeout, answerTimeout);

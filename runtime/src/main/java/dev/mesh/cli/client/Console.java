@@ -49,7 +49,9 @@ public final class Console {
     return live;
   }
 
-  /** Returns whether standard output is closed, for example because the reader of a pipe has exited. */
+  /**
+   * Returns whether standard output is closed, for example because the reader of a pipe has exited.
+   */
   public boolean isClosed() {
     return out.checkError();
   }

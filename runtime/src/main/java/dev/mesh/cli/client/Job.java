@@ -26,9 +26,10 @@ import java.util.stream.Collectors;
 /**
  * Submits many tasks and tracks them until they end.
  *
- * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open (submitted but not ended) at once. The client
- * chooses their ids, so it can safely repeat a submission whose outcome is unknown. Tasks that the
- * mesh cannot accept at the moment are submitted again until the retry time-out expires.
+ * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open (submitted but not
+ * ended) at once. The client chooses their ids, so it can safely repeat a submission whose outcome
+ * is unknown. Tasks that the mesh cannot accept at the moment are submitted again until the retry
+ * time-out expires.
  */
 public final class Job {
   /** Receives the outcome of each task, on several threads. */
@@ -50,7 +51,8 @@ public final class Job {
    * The way in which a job submits and reports its tasks.
    *
    * @param inOrder whether the outcomes are reported in the order of submission
-   * @param oneByOne whether each task is submitted before the next one is created, which is slower than submitting batches
+   * @param oneByOne whether each task is submitted before the next one is created, which is slower
+   *     than submitting batches
    */
   public record Mode(boolean inOrder, boolean oneByOne) {}
 
@@ -58,13 +60,16 @@ public final class Job {
 
   private static final int BATCH_TASKS = 200;
   private static final int BATCH_CHARS = 256 * 1024;
-  private static final int FOLLOWERS = 8;
+  private static final int POLLERS = 8;
   private static final Duration POLL_WAIT = Duration.ofMillis(250);
 
   /** The maximum number of tasks whose status is polled in one request. */
   private static final int POLLED_TASKS = 50;
 
-  /** The maximum total length of the task ids in one request. The limit is needed because the ids are part of the URL. */
+  /**
+   * The maximum total length of the task ids in one request. The limit is needed because the ids
+   * are part of the URL.
+   */
   private static final int POLLED_CHARS = 1_500;
 
   private static final long PAUSE_MILLIS = 100;
@@ -91,7 +96,8 @@ public final class Job {
   private final AtomicReference<RuntimeException> failure = new AtomicReference<>();
 
   /**
-   * @param client the client for all requests; it must have been created with the same {@code retryTimeout}
+   * @param client the client for all requests; it must have been created with the same {@code
+   *     retryTimeout}
    */
   public Job(MeshClient client, Duration retryTimeout, Listener listener, Mode mode) {
     this.client = client;
@@ -126,7 +132,7 @@ public final class Job {
     follow(
         () -> {
           for (String id : ids) {
-            takePlaces(1);
+            awaitRoom(1);
             begin(id);
             try {
               submit(() -> client.post(path(id) + "/retry", Console.MAPPER.createObjectNode()));
@@ -143,13 +149,13 @@ public final class Job {
 
   /** Submits tasks on this thread, while other threads poll them until they end. */
   private void follow(Runnable submission) {
-    ExecutorService followers = Executors.newFixedThreadPool(FOLLOWERS, Job::daemon);
+    ExecutorService followers = Executors.newFixedThreadPool(POLLERS, Job::daemon);
     try {
-      for (int i = 0; i < FOLLOWERS; i++) {
+      for (int i = 0; i < POLLERS; i++) {
         followers.execute(this::follow);
       }
       submission.run();
-      takePlaces(MAX_OPEN); // waits until every task has ended
+      awaitRoom(MAX_OPEN); // waits until every task has ended
     } finally {
       followers.shutdownNow();
     }
@@ -164,7 +170,7 @@ public final class Job {
    */
   public int cancel() {
     AtomicInteger cancelled = new AtomicInteger();
-    ExecutorService requests = Executors.newFixedThreadPool(FOLLOWERS, Job::daemon);
+    ExecutorService requests = Executors.newFixedThreadPool(POLLERS, Job::daemon);
     try {
       if (!submitting.tryLock(CANCEL_SECONDS, TimeUnit.SECONDS)) {
         return 0; // no peer answers
@@ -209,12 +215,15 @@ public final class Job {
       batch.add(task);
       chars += task.toString().length();
     }
-    takePlaces(batch.size());
+    awaitRoom(batch.size());
     return batch;
   }
 
-  /** Waits until {@code count} more tasks fit within {@link #MAX_OPEN}. Fails if a polling thread has failed. */
-  private void takePlaces(int count) {
+  /**
+   * Waits until {@code count} more tasks fit within {@link #MAX_OPEN}. Fails if a polling thread
+   * has failed.
+   */
+  private void awaitRoom(int count) {
     try {
       boolean taken;
       do {

@@ -6,9 +6,9 @@ import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds free TCP ports on the loopback address, and returns each port only once. The ports are below the
- * usual range for outgoing connections, so that no connection takes the port of a peer that is down
- * for a while. Thread-safe.
+ * Finds free TCP ports on the loopback address, and returns each port only once. The ports are
+ * below the usual range for outgoing connections, so that no connection takes the port of a peer
+ * that is down for a while. Thread-safe.
  */
 public final class Ports {
   private static final int FIRST = 12_000;

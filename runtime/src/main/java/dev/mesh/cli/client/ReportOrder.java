@@ -5,11 +5,17 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Runs the callbacks that report the outcomes of tasks, in the order in which the tasks were added. Thread-safe. */
+/**
+ * Runs the callbacks that report the outcomes of tasks, in the order in which the tasks were added.
+ * Thread-safe.
+ */
 final class ReportOrder {
   private final Deque<String> tasks = new ArrayDeque<>();
 
-  /** The reports that wait for earlier tasks, by task id. An id has several reports if it was submitted more than once. */
+  /**
+   * The reports that wait for earlier tasks, by task id. An id has several reports if it was
+   * submitted more than once.
+   */
   private final Map<String, Deque<Runnable>> ready = new HashMap<>();
 
   synchronized void add(String id) {

@@ -16,7 +16,10 @@ import dev.mesh.protocols.locks.SessionLease;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A session under which a command holds locks. The session is opened over HTTP and renewed by a background thread. Thread-safe. */
+/**
+ * A session under which a command holds locks. The session is opened over HTTP and renewed by a
+ * background thread. Thread-safe.
+ */
 final class ClientSession implements AutoCloseable {
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);

@@ -41,17 +41,21 @@ public final class LockCommand implements Callable<Integer> {
   private static final long STOP_MILLIS = 5_000;
 
   /**
-   * After the lock is lost, the command must exit within 1/20 of the session's time-out, or it is killed. This time is half of the safety margin in {@code SessionLease}.
+   * After the lock is lost, the command must exit within 1/20 of the session's time-out, or it is
+   * killed. This time is half of the safety margin in {@code SessionLease}.
    */
   private static final int LOST_FRACTION = 20;
 
   /**
-   * The longest time between two checks of the session's lease. A check also detects that the machine was
-   * suspended.
+   * The longest time between two checks of the session's lease. A check also detects that the
+   * machine was suspended.
    */
   private static final long CHECK_MILLIS = 100;
 
-  /** The longest time that one request waits in the lock's queue. A longer wait takes several requests. */
+  /**
+   * The longest time that one request waits in the lock's queue. A longer wait takes several
+   * requests.
+   */
   private static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
 
   /**
@@ -69,7 +73,9 @@ public final class LockCommand implements Callable<Integer> {
   @Parameters(index = "1..*", arity = "1..*", paramLabel = "CMD", description = "The command.")
   private List<String> command;
 
-  @Option(names = "--shared", description = "Share the lock with other commands that use this option.")
+  @Option(
+      names = "--shared",
+      description = "Share the lock with other commands that use this option.")
   private boolean shared;
 
   @Option(
@@ -150,7 +156,10 @@ public final class LockCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns how long the next request may wait; zero if the time given by {@code --wait} has elapsed. */
+  /**
+   * Returns how long the next request may wait; zero if the time given by {@code --wait} has
+   * elapsed.
+   */
   private Duration nextWait(long startNanos) {
     Duration rest =
         wait == null ? LONGEST_REQUEST : wait.minusNanos(System.nanoTime() - startNanos);

@@ -32,7 +32,8 @@ public final class ProposeCommand implements Runnable {
 
   @Option(
       names = "--type",
-      description = "The type of the decision, such as task_assignment. It selects the handler that runs if the decision is approved.")
+      description =
+          "The type of the decision, such as task_assignment. It selects the handler that runs if the decision is approved.")
   private String type;
 
   @Option(

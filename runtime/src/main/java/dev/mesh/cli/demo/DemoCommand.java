@@ -45,7 +45,8 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Option(
       names = "--kill",
-      description = "Kill one peer (kill -9) halfway through the job, and start it again at the end.")
+      description =
+          "Kill one peer (kill -9) halfway through the job, and start it again at the end.")
   private boolean kill;
 
   @Option(names = "--stay", description = "Keep the peers and their web page running until Ctrl-C.")

@@ -29,7 +29,9 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private ClientOptions mesh;
 
-  @Parameters(paramLabel = "DIR", description = "Target folder. Each backup is written to a new subfolder.")
+  @Parameters(
+      paramLabel = "DIR",
+      description = "Target folder. Each backup is written to a new subfolder.")
   private Path folder;
 
   @Override

@@ -117,7 +117,9 @@ public final class PeerOptions {
     return name;
   }
 
-  /** Returns the settings from the options and the configuration file. Options override the file. */
+  /**
+   * Returns the settings from the options and the configuration file. Options override the file.
+   */
   public Config overrides() {
     Map<String, Object> options = new HashMap<>();
     put(options, "mesh.peer-name", name);
@@ -141,7 +143,9 @@ public final class PeerOptions {
   }
 
   /**
-   * Returns the setting {@code mesh.expect = 0} if {@code --seeds} is given, so that the peer joins an existing mesh and never creates a new one. {@code --expect} and the configuration file override this setting.
+   * Returns the setting {@code mesh.expect = 0} if {@code --seeds} is given, so that the peer joins
+   * an existing mesh and never creates a new one. {@code --expect} and the configuration file
+   * override this setting.
    */
   private Map<String, Object> joinIfSeedsOnly() {
     return seeds == null || seeds.isEmpty() ? Map.of() : Map.of("mesh.expect", 0);

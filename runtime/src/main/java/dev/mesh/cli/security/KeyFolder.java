@@ -72,7 +72,8 @@ public record KeyFolder(Path path) {
   }
 
   /**
-   * Replaces a peer's key and certificate. The new certificate is valid for the hosts of the old certificate and for {@code moreHosts}.
+   * Replaces a peer's key and certificate. The new certificate is valid for the hosts of the old
+   * certificate and for {@code moreHosts}.
    */
   public Path renew(String name, List<String> moreHosts, Duration lifetime)
       throws GeneralSecurityException, IOException {
@@ -110,7 +111,8 @@ public record KeyFolder(Path path) {
   }
 
   /**
-   * Writes a key file atomically. Only the file's owner can read it, because {@code Files.createTempFile} sets owner-only permissions.
+   * Writes a key file atomically. Only the file's owner can read it, because {@code
+   * Files.createTempFile} sets owner-only permissions.
    */
   private void writeSecret(Path file, KeyFile keys) throws GeneralSecurityException, IOException {
     Path draft = Files.writeString(Files.createTempFile(path, "new-", ".tmp"), keys.toPem());

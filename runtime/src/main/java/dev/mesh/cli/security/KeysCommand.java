@@ -89,7 +89,8 @@ public final class KeysCommand {
       @Parameters(
               index = "1",
               paramLabel = "HOST:PORT",
-              description = "The peer's address, with a port used only for pBFT. For a peer without replicas, give 'client'.")
+              description =
+                  "The peer's address, with a port used only for pBFT. For a peer without replicas, give 'client'.")
           String address,
       @Option(
               names = "--data",

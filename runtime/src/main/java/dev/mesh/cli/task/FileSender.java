@@ -30,7 +30,9 @@ final class FileSender {
   private static final long POLL_MILLIS = 100;
 
   /**
-   * The maximum total number of chunks stored for tasks that have not ended. The same limit applies separately to tasks that ended without success. Their chunks are kept so that {@code mesh run --failed} can run these tasks again.
+   * The maximum total number of chunks stored for tasks that have not ended. The same limit applies
+   * separately to tasks that ended without success. Their chunks are kept so that {@code mesh run
+   * --failed} can run these tasks again.
    */
   private static final int MAX_CHUNKS = MAX_FILE_BYTES / CHUNK_BYTES + 1;
 
@@ -55,8 +57,8 @@ final class FileSender {
   }
 
   /**
-   * Sends the file of a task, and adds a reference to the file to the task's payload. Waits until the file fits within
-   * {@link #MAX_CHUNKS}.
+   * Sends the file of a task, and adds a reference to the file to the task's payload. Waits until
+   * the file fits within {@link #MAX_CHUNKS}.
    *
    * @param whileWaiting called now and then during the wait; may throw to end the wait
    */
@@ -90,14 +92,15 @@ final class FileSender {
     long bytes = file.toFile().length();
     if (bytes > MAX_FILE_BYTES) {
       throw CliException.wrongUsage(
-          "'%s' has %d bytes, and --send carries files of up to %d; put it where all peers can read it"
+          "'%s' has %d bytes, and --send carries files of up to %d bytes; put the file where all peers can read it"
               .formatted(file, bytes, MAX_FILE_BYTES));
     }
     return (int) ((bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
   }
 
   /**
-   * Makes room for other files after a task has ended. If the task completed, deletes its file. Otherwise keeps the file for a retry, until later failures need the space.
+   * Makes room for other files after a task has ended. If the task completed, deletes its file.
+   * Otherwise keeps the file for a retry, until later failures need the space.
    */
   void ended(String id, boolean completed) {
     Integer chunks = sent.remove(id);

@@ -34,7 +34,8 @@ final class Inputs implements AutoCloseable {
   /**
    * An input with its task.
    *
-   * @param name the input line or the path of the input file; for a task read from a file, the file name and line number
+   * @param name the input line or the path of the input file; for a task read from a file, the file
+   *     name and line number
    */
   record Input(String name, ObjectNode task) {}
 
@@ -68,8 +69,8 @@ final class Inputs implements AutoCloseable {
   /**
    * Returns tasks that run the command, one for each matching file, ordered by path.
    *
-   * @param sent whether the files are sent with their tasks. If so, the peer that runs a task adds the path of
-   *     its copy to the command; otherwise the file's absolute path is added here
+   * @param sent whether the files are sent with their tasks. If so, the peer that runs a task adds
+   *     the path of its copy to the command; otherwise the file's absolute path is added here
    */
   static Inputs commandForEachFile(List<String> command, String glob, boolean sent) {
     List<String> files = match(glob);
@@ -173,7 +174,10 @@ final class Inputs implements AutoCloseable {
     }
   }
 
-  /** Returns the matching files. The search starts in the folder that {@code glob} names before its first wildcard. */
+  /**
+   * Returns the matching files. The search starts in the folder that {@code glob} names before its
+   * first wildcard.
+   */
   private static List<String> match(String glob) {
     int wildcard = 0;
     while (wildcard < glob.length() && WILDCARDS.indexOf(glob.charAt(wildcard)) < 0) {

@@ -14,7 +14,10 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
-/** Prints the results of {@code mesh run} as they arrive. Also shows the progress and lists the failed inputs. */
+/**
+ * Prints the results of {@code mesh run} as they arrive. Also shows the progress and lists the
+ * failed inputs.
+ */
 final class RunReport implements Job.Listener {
   /** The maximum number of failed inputs that are listed at the end. */
   private static final int MAX_LISTED = 20;

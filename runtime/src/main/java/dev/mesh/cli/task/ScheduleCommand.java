@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
     name = "schedule",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "(add | list | remove)",
-    description = "Run a command or another task at set times. Each run happens once in the mesh, not once per peer.")
+    description =
+        "Run a command or another task at set times. Each run happens once in the mesh, not once per peer.")
 public final class ScheduleCommand implements Runnable {
   private static final int NAME_LENGTH = 8;
 

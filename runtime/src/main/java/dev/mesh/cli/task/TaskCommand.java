@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "task",
     mixinStandardHelpOptions = true,
-    description = "Show a task with its history and result. For a running task, show the output so far.")
+    description =
+        "Show a task with its history and result. For a running task, show the output so far.")
 public final class TaskCommand implements Callable<Integer> {
   @Mixin private ClientOptions mesh;
 

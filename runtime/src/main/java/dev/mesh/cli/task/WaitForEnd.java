@@ -12,13 +12,17 @@ import java.util.function.Predicate;
 
 /** Waits until tasks have ended. */
 final class WaitForEnd {
-  /** The longest wait of one long-polling request. The wait is short, so that a dead peer is noticed soon. */
+  /**
+   * The longest wait of one long-polling request. The wait is short, so that a dead peer is noticed
+   * soon.
+   */
   private static final Duration MAX_POLL = Duration.ofSeconds(20);
 
   private WaitForEnd() {}
 
   /**
-   * Waits until the task has ended or {@code wait} has elapsed. Then prints the task and returns the exit code.
+   * Waits until the task has ended or {@code wait} has elapsed. Then prints the task and returns
+   * the exit code.
    */
   static int awaitAndPrint(ClientOptions mesh, String id, Duration wait) {
     JsonNode task = poll(mesh.client(), "/v1/tasks/" + Urls.encode(id), wait, TaskText::hasEnded);

@@ -43,7 +43,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Implements {@link Decisions}: checks each call, and passes it to the {@link VotingProtocol} that the decision uses.
+ * Implements {@link Decisions}: checks each call, and passes it to the {@link VotingProtocol} that
+ * the decision uses.
  */
 public final class DecisionService implements Decisions {
   public static final String GROUP = "mesh/decisions";

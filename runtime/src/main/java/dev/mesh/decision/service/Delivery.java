@@ -31,7 +31,7 @@ final class Delivery {
   private static final String KIND_PREFIX = "decision.";
 
   /** How long the task waits for a handler after the deadline of its decision. */
-  private static final Duration RETRY_TIMEOUT = Duration.ofDays(30);
+  private static final Duration TASK_LIFETIME = Duration.ofDays(30);
 
   /** The body of a {@link Decisions#TASK_ASSIGNMENT}. */
   record Assignment(String task, String peer) {}
@@ -92,7 +92,7 @@ final class Delivery {
         Task.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
             .id("decision:%s:%d".formatted(motion.id(), motion.proposedAtMillis()))
             .retries(Task.MAX_RETRIES)
-            .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(RETRY_TIMEOUT));
+            .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(TASK_LIFETIME));
     return ready.enqueue(task).thenApply(submitted -> "submitted as task " + task.id());
   }
 

@@ -29,8 +29,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * Hosts {@link GossipVoting}: stores its state on this peer's disk, and spreads its tallies as
- * entries of gossip under {@code mesh/decisions/ID/PEER}. The actor blocks on disk I/O, and stops if the disk
- * fails.
+ * entries of gossip under {@code mesh/decisions/ID/PEER}. The actor blocks on disk I/O, and stops
+ * if the disk fails.
  */
 final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command> {
   private static final String PREFIX = "mesh/decisions/";
@@ -210,7 +210,8 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   }
 
   /**
-   * Publishes a tally unless gossip already has it. If publishing fails, the next flush tries again.
+   * Publishes a tally unless gossip already has it. If publishing fails, the next flush tries
+   * again.
    */
   private void publish(Tally tally) {
     String key = PREFIX + tally.decision().id() + "/" + self.value();

@@ -38,7 +38,10 @@ final class PbftProtocol implements VotingProtocol {
   private final Delivery delivery;
   private final OpenCalls calls;
 
-  /** The ids of the decisions that this replica is currently looking up in the group, or reporting as overdue or delivered. */
+  /**
+   * The ids of the decisions that this replica is currently looking up in the group, or reporting
+   * as overdue or delivered.
+   */
   private final Set<String> reporting = ConcurrentHashMap.newKeySet();
 
   PbftProtocol(ActorSystem<?> system, PbftService service, PeerId self, Delivery delivery) {

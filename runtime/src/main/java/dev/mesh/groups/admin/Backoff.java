@@ -7,9 +7,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Limits how often the {@link ReplicaBalancer} acts on a group. After a failed step, the balancer leaves the group alone for a second; each further failure doubles the pause, up to {@value #MAX_DOUBLINGS}
- * times. After a leadership transfer, the next transfer is delayed, because every transfer interrupts the
- * group for a moment. Times are milliseconds of the caller's monotonic clock. Not thread-safe.
+ * Limits how often the {@link ReplicaBalancer} acts on a group. After a failed step, the balancer
+ * leaves the group alone for a second; each further failure doubles the pause, up to {@value
+ * #MAX_DOUBLINGS} times. After a leadership transfer, the next transfer is delayed, because every
+ * transfer interrupts the group for a moment. Times are milliseconds of the caller's monotonic
+ * clock. Not thread-safe.
  */
 final class Backoff {
   private static final long FIRST_MILLIS = 1000;

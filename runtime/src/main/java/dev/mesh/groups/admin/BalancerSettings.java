@@ -13,7 +13,8 @@ import java.time.Duration;
  * @param statusTimeout a group that has not sent its status within this time is skipped in this
  *     round. The time is long enough for a call to try a second replica, so that one silent replica
  *     does no harm
- * @param transferPause how long the balancer waits after a leadership transfer before it transfers the leadership of the same group again; a leader that must leave the group does not wait
+ * @param transferPause how long the balancer waits after a leadership transfer before it transfers
+ *     the leadership of the same group again; a leader that must leave the group does not wait
  */
 public record BalancerSettings(
     Duration interval,

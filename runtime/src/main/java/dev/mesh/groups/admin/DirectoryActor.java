@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps this peer's copy of the {@link Directory} up to date. A peer that holds group 0 learns each
  * new version from its own replica. The leader of group 0 sends new versions to all other
- * registered peers. Peers that miss a version, or are not registered yet, catch up by anti-entropy: every peer periodically compares its version with that of a random peer.
+ * registered peers. Peers that miss a version, or are not registered yet, catch up by anti-entropy:
+ * every peer periodically compares its version with that of a random peer.
  */
 public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryActor.class);
@@ -43,7 +44,8 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   public static final Duration COMPARE_INTERVAL = Duration.ofSeconds(2);
 
   /**
-   * The factor by which the interval between comparisons grows once a peer is registered. A registered peer gets updates from the leader anyway.
+   * The factor by which the interval between comparisons grows once a peer is registered. A
+   * registered peer gets updates from the leader anyway.
    */
   private static final int REGISTERED_FACTOR = 6;
 
@@ -56,9 +58,9 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   record Update(Bytes directory) implements Command, WireMessage {}
 
   /**
-   * Carries the version number of another peer's directory. A receiver with a newer version answers with an {@link Update}.
-   * A receiver with an older version answers with its own version number, so that the other peer
-   * sends the update.
+   * Carries the version number of another peer's directory. A receiver with a newer version answers
+   * with an {@link Update}. A receiver with an older version answers with its own version number,
+   * so that the other peer sends the update.
    */
   record Compare(long version, ActorRef<Command> replyTo) implements Command, WireMessage {}
 
@@ -99,7 +101,10 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   private Directory directory;
   private Duration compareInterval = Duration.ZERO;
 
-  /** Creates the actor. The actor blocks on disk I/O, so run it on {@link ReplicaManager#dispatcher}. */
+  /**
+   * Creates the actor. The actor blocks on disk I/O, so run it on {@link
+   * ReplicaManager#dispatcher}.
+   */
   public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(
         context ->

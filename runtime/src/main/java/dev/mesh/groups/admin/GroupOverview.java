@@ -20,7 +20,8 @@ import java.util.TreeMap;
  * A group as operators see it, computed from the statuses that its replicas have sent at about the
  * same time. A value is absent if no replica has reported it. Indexes are those of the group's log.
  *
- * @param name empty for group 0 and for the groups that hold the slices (the partitions of the journal)
+ * @param name empty for group 0 and for the groups that hold the slices (the partitions of the
+ *     journal)
  * @param leader the leader in {@code term}
  * @param term the latest term that a replica has seen
  * @param commit the last entry that is known to be committed

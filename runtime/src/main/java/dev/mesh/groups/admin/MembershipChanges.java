@@ -19,7 +19,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * Changes a group's members for an operator, in single safe steps: a new member catches up as a
- * learner before it becomes a voter (Ongaro's Raft thesis, §4.2.1). A stage may fail with {@link GroupChangeException}, or with any other failure of {@link GroupAdmin}. Thread-safe.
+ * learner before it becomes a voter (Ongaro's Raft thesis, §4.2.1). A stage may fail with {@link
+ * GroupChangeException}, or with any other failure of {@link GroupAdmin}. Thread-safe.
  */
 final class MembershipChanges {
   /**

@@ -25,7 +25,8 @@ final class PresenceTracker {
 
   /**
    * Peers that have left the registry but not yet the cluster, with their incarnations. They are
-   * not registered again before they restart. A peer that was removed while unreachable is not listed here, so it is registered again as soon as it returns.
+   * not registered again before they restart. A peer that was removed while unreachable is not
+   * listed here, so it is registered again as soon as it returns.
    */
   private final Map<PeerId, Long> leaving = new HashMap<>();
 
@@ -87,7 +88,10 @@ final class PresenceTracker {
     return lost;
   }
 
-  /** Returns a registration command for each reachable member that is new, or whose address or zone has changed. */
+  /**
+   * Returns a registration command for each reachable member that is new, or whose address or zone
+   * has changed.
+   */
   List<DirectoryCommand> registrations(Directory directory) {
     List<DirectoryCommand> commands = new ArrayList<>();
     new TreeMap<>(members)

@@ -86,7 +86,8 @@ public final class RemoteGroupAdmin implements GroupAdmin {
   }
 
   /**
-   * @param isChange whether the request changes the group; if so, an unanswered attempt may have taken effect
+   * @param isChange whether the request changes the group; if so, an unanswered attempt may have
+   *     taken effect
    */
   private CompletionStage<GroupCall.AdminReply> call(
       GroupId group,

@@ -51,9 +51,10 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #take}: take the next step of {@link ReplicaPlan} for each group.
  * </ol>
  *
- * <p>All state is in the directory and the groups. So it is safe for a balancer to crash after making a change and
- * before recording it: the next balancer learns of the change from the group. For the same reason,
- * two balancers can safely act at the same time. That happens while an old leader does not know yet that it was replaced.
+ * <p>All state is in the directory and the groups. So it is safe for a balancer to crash after
+ * making a change and before recording it: the next balancer learns of the change from the group.
+ * For the same reason, two balancers can safely act at the same time. That happens while an old
+ * leader does not know yet that it was replaced.
  */
 public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Command> {
   /** The actor's name below the guardian. */
@@ -97,7 +98,8 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
    * The dependencies of a balancer. Suppliers are called on the actor's thread and must not block.
    *
    * @param isLeader whether this peer leads group 0
-   * @param directory the latest directory that this peer knows; {@link InitialDirectory} in a new mesh
+   * @param directory the latest directory that this peer knows; {@link InitialDirectory} in a new
+   *     mesh
    * @param members the cluster's members that are known peers of this mesh
    * @param held the members of each group that has a replica here
    * @param propose proposes a command to group 0; its stages end within a bounded time
@@ -245,7 +247,10 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     return steps.isEmpty() ? endRound() : this;
   }
 
-  /** Returns whether every group has answered, and no group has an uncommitted membership change, a learner or a pause after a failed step. */
+  /**
+   * Returns whether every group has answered, and no group has an uncommitted membership change, a
+   * learner or a pause after a failed step.
+   */
   private boolean isQuiet(Directory directory, Map<GroupId, GroupStatus> statuses) {
     return statuses.keySet().equals(directory.groups().keySet())
         && statuses.values().stream()
@@ -256,7 +261,9 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   }
 
   /**
-   * Returns whether a step must wait because the group's leadership was transferred recently. Only leadership transfers wait, and only if the current leader stays in the group. A leader that must leave the group hands over at once.
+   * Returns whether a step must wait because the group's leadership was transferred recently. Only
+   * leadership transfers wait, and only if the current leader stays in the group. A leader that
+   * must leave the group hands over at once.
    */
   private boolean mustWait(ReplicaStep step, GroupStatus status, ReplicaPlan plan) {
     return step instanceof ReplicaStep.TransferLeadership

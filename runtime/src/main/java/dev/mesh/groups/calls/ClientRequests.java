@@ -29,7 +29,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  *   <li>{@link #sendAnswers}: the answers leave, in one message to each router.
  * </ol>
  *
- * <p>The core bounds the uncommitted commands and the pending reads. This class bounds the queries that wait until an entry is applied.
+ * <p>The core bounds the uncommitted commands and the pending reads. This class bounds the queries
+ * that wait until an entry is applied.
  */
 public final class ClientRequests {
   private static final int MAX_WAITING_QUERIES = 4096;
@@ -232,7 +233,10 @@ public final class ClientRequests {
     replyToRemote(callers, GroupCall.Unknown::new).forEach(local::abandon);
   }
 
-  /** Sends each router one reply for all of its commands. Returns the calls from this JVM, which are still unanswered. */
+  /**
+   * Sends each router one reply for all of its commands. Returns the calls from this JVM, which are
+   * still unanswered.
+   */
   private static List<LocalCall> replyToRemote(
       List<Caller> callers, Function<List<Long>, GroupCall.Reply> reply) {
     Map<ActorRef<GroupCall.Reply>, List<Long>> remote = new HashMap<>();

@@ -34,8 +34,8 @@ public final class CommitSignals implements Extension {
   private static final long POLL_MILLIS = 200;
 
   /**
-   * The longest time that a reader waits for a commit if this peer has a replica of the group. Without this limit, readers that have given up would
-   * stay in memory.
+   * The longest time that a reader waits for a commit if this peer has a replica of the group.
+   * Without this limit, readers that have given up would stay in memory.
    */
   private static final long MAX_WAIT_MILLIS = 10_000;
 

@@ -27,7 +27,8 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
 
   /**
    * Asks for a read index: once a replica has applied the log up to this index, its state includes
-   * every command acknowledged before the request. The same index is used for all calls in {@code ids}.
+   * every command acknowledged before the request. The same index is used for all calls in {@code
+   * ids}.
    */
   record Read(GroupId group, List<Long> ids, ActorRef<Reply> replyTo) implements GroupCall {}
 
@@ -61,7 +62,8 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
   /**
    * The request was carried out.
    *
-   * @param index the index of the new configuration in the group's log; 0 after a transfer of leadership
+   * @param index the index of the new configuration in the group's log; 0 after a transfer of
+   *     leadership
    */
   record Done(long index) implements AdminReply {}
 

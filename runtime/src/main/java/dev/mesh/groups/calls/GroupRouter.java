@@ -268,7 +268,8 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   }
 
   /**
-   * Repeats a call whose latest attempt has an unknown outcome; fails the call instead if repeating it is not allowed.
+   * Repeats a call whose latest attempt has an unknown outcome; fails the call instead if repeating
+   * it is not allowed.
    */
   private void retry(long id) {
     pending

@@ -18,7 +18,10 @@ public interface LeaderService {
     void propose(Bytes command, Proposal proposal);
   }
 
-  /** Receives the outcome of a command. The outcome may never arrive if the replica loses its leadership. */
+  /**
+   * Receives the outcome of a command. The outcome may never arrive if the replica loses its
+   * leadership.
+   */
   interface Proposal {
     /**
      * Called when the command is in this replica's log, after all commands that were accepted

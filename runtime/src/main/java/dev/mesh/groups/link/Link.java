@@ -8,7 +8,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 
-/** The connection to one peer. Buffers messages while the connection is not open. Used only on the event loop. */
+/**
+ * The connection to one peer. Buffers messages while the connection is not open. Used only on the
+ * event loop.
+ */
 @SuppressWarnings(
     "FutureReturnValueIgnored") // a listener learns of a closed channel, and writes may be lost
 final class Link {

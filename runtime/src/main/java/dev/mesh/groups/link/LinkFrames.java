@@ -35,8 +35,7 @@ final class LinkFrames {
   private static final int HEADER_BYTES = Short.BYTES + Long.BYTES;
 
   /**
-   * Marks a message of a service; written in place of the group number. No group has this
-   * number.
+   * Marks a message of a service; written in place of the group number. No group has this number.
    */
   private static final int SERVICE = 0xFFFF;
 

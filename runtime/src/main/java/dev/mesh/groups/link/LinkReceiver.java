@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The receiving end of another peer's stream. Splits the stream into messages. Closes the stream if it belongs to another mesh, is unreadable, or comes from a sender that is not admitted. The sender
- * then connects again.
+ * The receiving end of another peer's stream. Splits the stream into messages. Closes the stream if
+ * it belongs to another mesh, is unreadable, or comes from a sender that is not admitted. The
+ * sender then connects again.
  */
 final class LinkReceiver extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(LinkReceiver.class);

@@ -21,8 +21,8 @@ import scala.Option;
 
 /**
  * Secures the streams between replicas exactly as Pekko secures its remoting. With {@code
- * pekko.remote.artery.transport = tls-tcp}, the same provider creates the TLS engines for both, so keys,
- * trusted certificates and their rotation are configured once. Thread-safe.
+ * pekko.remote.artery.transport = tls-tcp}, the same provider creates the TLS engines for both, so
+ * keys, trusted certificates and their rotation are configured once. Thread-safe.
  */
 public interface LinkTls {
   /** Leaves streams unencrypted. */

@@ -34,9 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams between this peer's replicas and those of other peers: one outgoing connection for each destination peer, and the incoming connections from other peers. Messages may be lost,
- * as Raft allows: when a connection breaks, when too many messages wait for a connection, or when
- * the other peer reads too slowly.
+ * The streams between this peer's replicas and those of other peers: one outgoing connection for
+ * each destination peer, and the incoming connections from other peers. Messages may be lost, as
+ * Raft allows: when a connection breaks, when too many messages wait for a connection, or when the
+ * other peer reads too slowly.
  *
  * <p>Everything that is written in one turn of the event loop leaves at the end of the turn, with
  * one system call for each peer. Used only on the event loop, unless a method says otherwise.
@@ -68,7 +69,8 @@ public final class LinkTransport implements AutoCloseable {
     private static final int MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 
     /**
-     * Returns the interface that the streams listen on: the setting {@value #HOST} if it is set, otherwise the interface of Pekko's remoting.
+     * Returns the interface that the streams listen on: the setting {@value #HOST} if it is set,
+     * otherwise the interface of Pekko's remoting.
      */
     public static String bindHost(Config config) {
       return Stream.of(HOST, "pekko.remote.artery.bind.hostname")
@@ -120,7 +122,8 @@ public final class LinkTransport implements AutoCloseable {
    */
   public record Timing(Duration connectTimeout, Duration heartbeatInterval, Duration idleTimeout) {
     /**
-     * The default timing. With default Raft settings, a connection's heartbeat is sent together with every third Raft heartbeat of idle groups.
+     * The default timing. With default Raft settings, a connection's heartbeat is sent together
+     * with every third Raft heartbeat of idle groups.
      */
     static final Timing USUAL =
         new Timing(Duration.ofSeconds(2), Duration.ofMillis(900), Duration.ofSeconds(2));

@@ -28,7 +28,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  *
  * <ul>
  *   <li>The path of a guardian contains the peer's incarnation. Other peers learn the incarnation
- *       from the peer's first hello (its discovery message), and by then every {@link PeerActor} has started.
+ *       from the peer's first hello (its discovery message), and by then every {@link PeerActor}
+ *       has started.
  *   <li>A hello may go to an address where nothing runs yet. So it is sent by actor selection,
  *       which looks for the actor at each delivery.
  * </ul>

@@ -29,7 +29,10 @@ final class RaftCodec {
   private static final int SHORT_HEARTBEAT = 11;
   private static final int SHORT_HEARTBEAT_RESPONSE = 12;
 
-  /** An upper bound, in bytes, for the fixed fields of a message. Also used as the bound for one encoded member of a group. */
+  /**
+   * An upper bound, in bytes, for the fixed fields of a message. Also used as the bound for one
+   * encoded member of a group.
+   */
   private static final int FIXED = 256;
 
   private RaftCodec() {}

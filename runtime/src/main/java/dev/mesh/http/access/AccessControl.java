@@ -152,7 +152,8 @@ public final class AccessControl extends AllDirectives {
   }
 
   /**
-   * Returns whether the client has presented a certificate. The TLS handshake has already verified any such certificate.
+   * Returns whether the client has presented a certificate. The TLS handshake has already verified
+   * any such certificate.
    */
   private static boolean hasCertificate(SSLSession session) {
     try {

@@ -25,7 +25,10 @@ public record Caller(Optional<String> name, Role role) {
   /** The prefix of the namespaces that hold tokens and the state of agents. */
   private static final String INTERNAL = "mesh.";
 
-  /** The namespace in which the mesh records jobs and the starts of peers. All callers may read this namespace. */
+  /**
+   * The namespace in which the mesh records jobs and the starts of peers. All callers may read this
+   * namespace.
+   */
   private static final String RECORDS = "mesh";
 
   private static final int SHOWN_OF_SESSION = 8;

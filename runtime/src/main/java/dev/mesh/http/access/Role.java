@@ -8,7 +8,10 @@ import java.util.stream.Stream;
 public enum Role {
   /** Reads tasks, memory, locks, decisions and the state of the mesh. */
   READ,
-  /** Submits, claims and cancels tasks; writes to the shared memory; acquires locks; proposes decisions and votes on them. */
+  /**
+   * Submits, claims and cancels tasks; writes to the shared memory; acquires locks; proposes
+   * decisions and votes on them.
+   */
   WORK,
   /** Manages peers, replication groups and tokens, and pauses kinds of tasks. */
   ADMIN;

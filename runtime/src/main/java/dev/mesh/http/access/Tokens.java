@@ -38,9 +38,10 @@ import java.util.stream.Stream;
  * token's name. A token has 256 random bits, so its hash needs no salt.
  *
  * <p>Each peer checks requests against a cached copy of the hashes. The copy is refreshed after one
- * second, and expires after five seconds. A request with an unknown token waits for the next refresh,
- * because the token may be new. Even a flood of wrong tokens causes at most ten refreshes a second.
- * Without a majority, the peer reads from a replica that may be stale; if that read fails too, the peer keeps its cached copy. Thread-safe.
+ * second, and expires after five seconds. A request with an unknown token waits for the next
+ * refresh, because the token may be new. Even a flood of wrong tokens causes at most ten refreshes
+ * a second. Without a majority, the peer reads from a replica that may be stale; if that read fails
+ * too, the peer keeps its cached copy. Thread-safe.
  */
 public final class Tokens {
   private static final String NAMESPACE = "mesh.tokens";
@@ -69,7 +70,10 @@ public final class Tokens {
   private final MeshApi mesh;
   private volatile Optional<Copy> latest = Optional.empty();
 
-  /** The hashes of the most recently revoked tokens. These tokens are refused even if a lagging replica still lists them. */
+  /**
+   * The hashes of the most recently revoked tokens. These tokens are refused even if a lagging
+   * replica still lists them.
+   */
   private final Set<String> revoked = new LinkedHashSet<>();
 
   /** The most recently scheduled read of the tokens. */

@@ -18,7 +18,8 @@ import java.util.concurrent.CompletionStage;
 public interface ConsensusApi {
 
   /**
-   * Returns all groups, ordered by their numbers. Completes within a few seconds, even if some replicas have not answered by then.
+   * Returns all groups, ordered by their numbers. Completes within a few seconds, even if some
+   * replicas have not answered by then.
    */
   CompletionStage<List<Group>> groups();
 
@@ -41,7 +42,8 @@ public interface ConsensusApi {
   CompletionStage<Change> transfer(String group, String peer);
 
   /**
-   * Removes peers that will never return, when a majority of the peers is lost. Fails if any of the named peers still answers.
+   * Removes peers that will never return, when a majority of the peers is lost. Fails if any of the
+   * named peers still answers.
    */
   CompletionStage<Forgotten> forget(Set<String> peers);
 
@@ -78,7 +80,9 @@ public interface ConsensusApi {
   /**
    * A member of a group.
    *
-   * @param role leader, follower, learner, or unreadable (the replica is damaged and does not participate). The role of a voter is absent if the voter has not answered and no leader is known
+   * @param role leader, follower, learner, or unreadable (the replica is damaged and does not
+   *     participate). The role of a voter is absent if the voter has not answered and no leader is
+   *     known
    * @param voter whether the member counts towards the majority
    * @param reachable whether the member's replica answered
    * @param match the index up to which the member has stored the leader's log

@@ -29,7 +29,10 @@ public interface MeshApi {
   /** Returns all peers that this peer knows, including itself, ordered by id. */
   List<Peer> peers();
 
-  /** Returns the latest events that this peer has recorded. The events are kept when the peer replaces its actor system. */
+  /**
+   * Returns the latest events that this peer has recorded. The events are kept when the peer
+   * replaces its actor system.
+   */
   MeshEvents events();
 
   /** Returns the metrics that this peer has measured. Unknown values are absent. */
@@ -111,7 +114,8 @@ public interface MeshApi {
    * A peer's status according to the failure detector.
    *
    * @param status up, suspect, failed, stopped or left
-   * @param why if the status is suspect or failed: which peer reported this status, and what the reporter observed
+   * @param why if the status is suspect or failed: which peer reported this status, and what the
+   *     reporter observed
    * @param latency the mean round-trip time of heartbeats, if the answering peer observes this peer
    */
   record Liveness(String status, Optional<String> why, Optional<Duration> latency) {}

@@ -7,8 +7,8 @@ import dev.mesh.task.RunningHandler;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Gives access to backups, and to the state of running task handlers. Implementations are thread-safe and do not
- * block.
+ * Gives access to backups, and to the state of running task handlers. Implementations are
+ * thread-safe and do not block.
  */
 public interface OperationsApi {
   CompletionStage<Manifest> beginBackup();

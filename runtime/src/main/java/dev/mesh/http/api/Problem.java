@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * An error that is sent to the client as the response to a request. Clients see {@code {"error":"code","message":"what is
- * wrong and what to do"}}.
+ * An error that is sent to the client as the response to a request. Clients see {@code
+ * {"error":"code","message":"what is wrong and what to do"}}.
  */
 public final class Problem extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -61,7 +61,8 @@ public final class Problem extends RuntimeException {
   }
 
   /**
-   * Returns the error for a write that no majority confirmed in time. The write may still take effect.
+   * Returns the error for a write that no majority confirmed in time. The write may still take
+   * effect.
    */
   public static Problem outcomeUnknown(String message) {
     return new Problem(UNAVAILABLE, "unavailable", message, false, null);

@@ -14,7 +14,8 @@ import org.apache.pekko.util.ByteString;
 /**
  * Reads request bodies into memory.
  *
- * @param maxBytes the maximum size of a body; a request with a larger body is answered with status 413
+ * @param maxBytes the maximum size of a body; a request with a larger body is answered with status
+ *     413
  */
 public record BodyReader(long maxBytes, ActorSystem system) {
   private static final long TIMEOUT_MILLIS = 30_000;

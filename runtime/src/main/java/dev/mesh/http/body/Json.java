@@ -29,7 +29,10 @@ public final class Json {
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .enable(com.fasterxml.jackson.core.JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
 
-  /** Matches the part of Jackson's error messages that describes the server's input stream. This part is removed before a client sees the message. */
+  /**
+   * Matches the part of Jackson's error messages that describes the server's input stream. This
+   * part is removed before a client sees the message.
+   */
   private static final String SOURCE = " ?\\(?[a-z ]* at \\[Source: [^\\]]*\\]\\)?";
 
   private Json() {}
@@ -87,7 +90,8 @@ public final class Json {
   }
 
   /**
-   * Returns how long a long-polling request may wait: the parameter {@code wait}, at most {@code max}.
+   * Returns how long a long-polling request may wait: the parameter {@code wait}, at most {@code
+   * max}.
    */
   public static Optional<Duration> waitOf(Map<String, String> query, Duration max) {
     return waitOf(Optional.ofNullable(query.get("wait")), max);

@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of the wrong type throws a {@link Problem} that names the field and the value.
+ * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of the
+ * wrong type throws a {@link Problem} that names the field and the value.
  */
 public final class JsonFields {
   private static final int MAX_BRIEF = 60;
@@ -46,7 +47,9 @@ public final class JsonFields {
     }
   }
 
-  /** Returns how long a long-polling request may wait: the field {@code wait}, at most {@code max}. */
+  /**
+   * Returns how long a long-polling request may wait: the field {@code wait}, at most {@code max}.
+   */
   public static Optional<Duration> waitOf(JsonNode object, Duration max) {
     return Json.waitOf(text(object, "wait"), max);
   }
@@ -110,7 +113,8 @@ public final class JsonFields {
   }
 
   /**
-   * Reads a field as bytes. A JSON string gives its text, and any other value gives its compact JSON form. Alternatively, the bytes may be given as base64 in the field {@code <name>Base64}.
+   * Reads a field as bytes. A JSON string gives its text, and any other value gives its compact
+   * JSON form. Alternatively, the bytes may be given as base64 in the field {@code <name>Base64}.
    */
   public static Optional<Bytes> bytes(JsonNode object, String name) {
     Optional<String> base64 = text(object, name + "Base64");

@@ -29,7 +29,8 @@ public final class MemoryJson {
   private MemoryJson() {}
 
   /**
-   * Writes a page of entries. If there are more entries, the field {@code after} holds the cursor for requesting the next page.
+   * Writes a page of entries. If there are more entries, the field {@code after} holds the cursor
+   * for requesting the next page.
    */
   public static ObjectNode write(Listing listing) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The locks that one {@link KeptSession} holds or waits for. Re-entrant requests for the same lock
- * share one grant, which is released when its last lease is closed. Thread-safe; callers' code never runs
- * while this object is locked.
+ * share one grant, which is released when its last lease is closed. Thread-safe; callers' code
+ * never runs while this object is locked.
  */
 final class HeldLocks {
   /** The lock that a request asks for. */

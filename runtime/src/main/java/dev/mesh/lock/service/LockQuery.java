@@ -33,8 +33,8 @@ sealed interface LockQuery {
   }
 
   /**
-   * Asks for a page of the locks in use, starting after {@code name}. The answer is a list
-   * of views.
+   * Asks for a page of the locks in use, starting after {@code name}. The answer is a list of
+   * views.
    */
   record LocksAfter(String name) implements LockQuery {
     @Override

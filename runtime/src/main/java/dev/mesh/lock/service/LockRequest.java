@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A pending request for a lock. The request ends when the lock is granted or the wait times out. */
+/**
+ * A pending request for a lock. The request ends when the lock is granted or the wait times out.
+ */
 final class LockRequest {
 
   /**

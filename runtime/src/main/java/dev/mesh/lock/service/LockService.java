@@ -41,7 +41,8 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Implements locks and sessions at this peer. One Raft group keeps the table of all locks, and is created on first use. Commands are idempotent, and are retried until a majority answers or the
+ * Implements locks and sessions at this peer. One Raft group keeps the table of all locks, and is
+ * created on first use. Commands are idempotent, and are retried until a majority answers or the
  * caller's time-out expires.
  */
 public final class LockService implements Locks {
@@ -54,7 +55,10 @@ public final class LockService implements Locks {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
 
-  /** How long this peer tries to renew the session of an external program. After that, the program should ask another peer. */
+  /**
+   * How long this peer tries to renew the session of an external program. After that, the program
+   * should ask another peer.
+   */
   private static final Duration RENEWAL_RETRY_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often a peer without a replica asks whether a waiting request was granted. */
@@ -76,8 +80,8 @@ public final class LockService implements Locks {
       new ConcurrentHashMap<>();
 
   /**
-   * Generates request numbers. The numbers start at the current time, so that no number is reused after a
-   * restart.
+   * Generates request numbers. The numbers start at the current time, so that no number is reused
+   * after a restart.
    */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
 
@@ -108,8 +112,8 @@ public final class LockService implements Locks {
   // ---- sessions that this peer keeps alive
 
   /**
-   * Returns a factory for locks that are acquired under this peer's own session. These locks are not re-entrant: each request competes
-   * with all other requests.
+   * Returns a factory for locks that are acquired under this peer's own session. These locks are
+   * not re-entrant: each request competes with all other requests.
    */
   public LockFactory ownLocks() {
     return new SessionLocks(this, this::ownSession, false);
@@ -138,7 +142,8 @@ public final class LockService implements Locks {
   }
 
   /**
-   * Opens a session. If the answer takes more than half of the session's time-out, for example during a leader election, the command is sent a second time to get a fresh lease.
+   * Opens a session. If the answer takes more than half of the session's time-out, for example
+   * during a leader election, the command is sent a second time to get a fresh lease.
    */
   private CompletionStage<KeptSession> keep(LockCommand.Open open, boolean mayRepeat) {
     SessionLease lease = new SessionLease(open.timeoutMillis(), SessionClock.now());

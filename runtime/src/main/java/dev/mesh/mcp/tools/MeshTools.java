@@ -42,7 +42,10 @@ final class MeshTools {
         CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS));
   }
 
-  /** Returns the metrics whose names contain any of {@code words}, or all metrics if {@code words} is empty. */
+  /**
+   * Returns the metrics whose names contain any of {@code words}, or all metrics if {@code words}
+   * is empty.
+   */
   private static Set<Metric> wanted(List<String> words) {
     Set<Metric> wanted = EnumSet.noneOf(Metric.class);
     for (String word : words.stream().flatMap(it -> Stream.of(it.split(","))).toList()) {

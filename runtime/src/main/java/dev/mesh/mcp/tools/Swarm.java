@@ -23,8 +23,9 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /**
- * The state of one swarm (a group of agents), stored in a namespace of the shared memory. Each change is a compare-and-set, so
- * any peer can serve any agent. The rules are in {@code dev.mesh.protocols.swarm}. Thread-safe.
+ * The state of one swarm (a group of agents), stored in a namespace of the shared memory. Each
+ * change is a compare-and-set, so any peer can serve any agent. The rules are in {@code
+ * dev.mesh.protocols.swarm}. Thread-safe.
  */
 final class Swarm {
   private static final String NAMESPACE = "mesh.swarm.";
@@ -61,7 +62,9 @@ final class Swarm {
     return sessions.endedAmong(stored.sessions().values());
   }
 
-  /** Removes the agents whose sessions have ended, and then applies {@code change} to the roster. */
+  /**
+   * Removes the agents whose sessions have ended, and then applies {@code change} to the roster.
+   */
   CompletionStage<Roster> updateRoster(UnaryOperator<Roster> change) {
     return storedRoster()
         .thenCompose(this::endedIn)
@@ -69,7 +72,10 @@ final class Swarm {
             ended -> roster.update(ROSTER, Roster.EMPTY, it -> change.apply(it.without(ended))));
   }
 
-  /** Renews an agent's session and returns the session's id. An agent without a session joins the swarm. */
+  /**
+   * Renews an agent's session and returns the session's id. An agent without a session joins the
+   * swarm.
+   */
   CompletionStage<String> renew(String agent, Duration lease) {
     return storedRoster()
         .thenCompose(
@@ -112,8 +118,8 @@ final class Swarm {
   }
 
   /**
-   * Ends an agent's session, so that the agent's tasks are reassigned, and releases the paths that the
-   * agent has reserved.
+   * Ends an agent's session, so that the agent's tasks are reassigned, and releases the paths that
+   * the agent has reserved.
    */
   CompletionStage<?> expel(String agent, String session) {
     return sessions
@@ -133,7 +139,9 @@ final class Swarm {
                     .thenApply(deleted -> agents));
   }
 
-  /** Drops the expired reservations, and then applies {@code change} to the remaining reservations. */
+  /**
+   * Drops the expired reservations, and then applies {@code change} to the remaining reservations.
+   */
   CompletionStage<Reservations> updateReservations(UnaryOperator<Reservations> change) {
     return new TypedMemory<>(memory, Reservations.class)
         .update(

@@ -46,7 +46,9 @@ final class SwarmTools {
   }
 
   /**
-   * Returns the maximum number of agents to use if the call specifies no limit. An existing limit is kept. Otherwise the limit is the default or the current number of agents, whichever is larger.
+   * Returns the maximum number of agents to use if the call specifies no limit. An existing limit
+   * is kept. Otherwise the limit is the default or the current number of agents, whichever is
+   * larger.
    */
   private static int defaultLimit(Roster roster) {
     return roster.maxAgents() < Roster.MAX_AGENTS

@@ -19,7 +19,9 @@ import java.util.concurrent.CompletionStage;
 
 /** The tools with which agents submit, claim and finish tasks. */
 final class TaskTools {
-  /** The default task kind. No peer has a handler for this kind, so such tasks wait for an agent. */
+  /**
+   * The default task kind. No peer has a handler for this kind, so such tasks wait for an agent.
+   */
   private static final String AGENT_KIND = "agent";
 
   private TaskTools() {}
@@ -58,7 +60,7 @@ final class TaskTools {
 
   static CompletionStage<ObjectNode> ready(ToolCall call) {
     CompletionStage<Optional<String>> session =
-        call.hasLease()
+        call.mayHoldLease()
             ? call.session().thenApply(Optional::of)
             : CompletableFuture.completedStage(Optional.empty());
     return session

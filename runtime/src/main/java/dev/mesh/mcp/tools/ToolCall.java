@@ -27,8 +27,8 @@ final class ToolCall {
   static final String CURRENT = "current";
 
   /**
-   * The longest time that a tool may wait. MCP clients usually give up after 60 seconds. This limit leaves time to answer within 50
-   * seconds.
+   * The longest time that a tool may wait. MCP clients usually give up after 60 seconds. This limit
+   * leaves time to answer within 50 seconds.
    */
   private static final Duration MAX_WAIT = Duration.ofSeconds(45);
 
@@ -48,13 +48,13 @@ final class ToolCall {
   }
 
   /** Returns whether the agent can hold tasks. */
-  boolean hasLease() {
+  boolean mayHoldLease() {
     return agent.name().isPresent() && agent.caller().has(Role.WORK);
   }
 
   /** Renews the agent's lease. If that fails, the tools that need no lease still work. */
   CompletionStage<?> renewLease() {
-    return hasLease()
+    return mayHoldLease()
         ? session()
             .toCompletableFuture()
             .handle((id, failure) -> null)
@@ -100,7 +100,8 @@ final class ToolCall {
   }
 
   /**
-   * Returns the swarm that the call is about. The agent's lease stays in the swarm that the agent belongs to, even if the call names another swarm.
+   * Returns the swarm that the call is about. The agent's lease stays in the swarm that the agent
+   * belongs to, even if the call names another swarm.
    */
   Swarm swarm() {
     return new Swarm(text("swarmId").filter(id -> !id.equals(CURRENT)).orElse(agent.swarm()), mesh);
@@ -151,7 +152,10 @@ final class ToolCall {
     return limited(duration("wait", TimeUnit.SECONDS).orElse(Duration.ZERO));
   }
 
-  /** Shortens a wait, so that the wait ends before the client times out and before the agent's lease expires. */
+  /**
+   * Shortens a wait, so that the wait ends before the client times out and before the agent's lease
+   * expires.
+   */
   Duration limited(Duration wait) {
     return Collections.min(List.of(wait, MAX_WAIT, agent.lease().dividedBy(2)));
   }

@@ -108,7 +108,8 @@ public final class Tools {
 
   /**
    * Renews the agent's lease, and carries out a call whose arguments match the tool's schema.
-   * Returns the result of {@code tools/call} within 50 seconds. The stage does not fail: errors are returned as tool results, so that the language model sees them.
+   * Returns the result of {@code tools/call} within 50 seconds. The stage does not fail: errors are
+   * returned as tool results, so that the language model sees them.
    */
   public CompletionStage<ObjectNode> call(Agent agent, String name, ObjectNode arguments) {
     Tool tool = tools(true).filter(it -> it.name().equals(name)).findAny().orElseThrow();

@@ -32,10 +32,16 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
     TICK
   }
 
-  /** A sweep has ended; {@code pause} is empty if the sweep has failed, or if an entry may soon expire or lose its session. */
+  /**
+   * A sweep has ended; {@code pause} is empty if the sweep has failed, or if an entry may soon
+   * expire or lose its session.
+   */
   private record Swept(GroupId group, Optional<Pause> pause) implements Command {}
 
-  /** A pause between sweeps: no entry needs to be removed before {@code untilMillis}, unless the group applies another command. */
+  /**
+   * A pause between sweeps: no entry needs to be removed before {@code untilMillis}, unless the
+   * group applies another command.
+   */
   private record Pause(long appliedIndex, long untilMillis) {}
 
   private static final long LOOK_AHEAD_MILLIS = 60_000;

@@ -54,7 +54,8 @@ public final class MemoryService {
   /**
    * Creates the service.
    *
-   * @param log the replicated log. It must apply each command at most once, because a repeated write could overwrite a later one
+   * @param log the replicated log. It must apply each command at most once, because a repeated
+   *     write could overwrite a later one
    */
   public MemoryService(
       ActorSystem<?> system,

@@ -12,7 +12,8 @@ import java.time.Duration;
  * explains.
  *
  * @param limits what one group may hold
- * @param groups the number of groups over which the namespaces are distributed: {@code mesh.replication.groups}
+ * @param groups the number of groups over which the namespaces are distributed: {@code
+ *     mesh.replication.groups}
  */
 public record MemorySettings(
     int maxValueBytes, MemoryLimits limits, int maxWatches, Duration expiryInterval, int groups) {

@@ -43,7 +43,8 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
   }
 
   /**
-   * Removes the entries of ended sessions. Checks only sessions whose ids are greater than {@code after}, and returns whether there were any sessions to check.
+   * Removes the entries of ended sessions. Checks only sessions whose ids are greater than {@code
+   * after}, and returns whether there were any sessions to check.
    */
   private CompletionStage<Boolean> dropOrphans(String after) {
     return log.query(

@@ -99,7 +99,9 @@ final class Watch {
         .thenCompose(answer -> listed(listing, MemoryQuery.Page.decode(answer)));
   }
 
-  /** Accepts a page, unless it comes from a replica that lags behind the revision of the first page. */
+  /**
+   * Accepts a page, unless it comes from a replica that lags behind the revision of the first page.
+   */
   private CompletionStage<Step> listed(Listing listing, MemoryQuery.Page page) {
     return page.revision() < listing.from().orElse(0L)
         ? stay(listing)

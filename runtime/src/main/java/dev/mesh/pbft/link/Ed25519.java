@@ -20,16 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and verifies signatures with Conscrypt (BoringSSL), which is more than ten times as fast as the JDK.
- * Uses the JDK's provider on platforms without Conscrypt's native library. Thread-safe.
+ * Creates and verifies signatures with Conscrypt (BoringSSL), which is more than ten times as fast
+ * as the JDK. Uses the JDK's provider on platforms without Conscrypt's native library. Thread-safe.
  */
 public final class Ed25519 implements Signatures {
   private static final Logger LOG = LoggerFactory.getLogger(Ed25519.class);
   private static final int SIGNATURE_BYTES = 64;
 
   /**
-   * The number of verified signatures that are cached. Retransmissions and view changes repeat
-   * many signatures.
+   * The number of verified signatures that are cached. Retransmissions and view changes repeat many
+   * signatures.
    */
   private static final int REMEMBERED = 8192;
 

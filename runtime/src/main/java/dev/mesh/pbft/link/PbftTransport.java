@@ -48,8 +48,8 @@ import org.slf4j.LoggerFactory;
  * each client. Messages are lost while there is no connection, or while the other side reads too
  * slowly. Thread-safe.
  *
- * <p>Signatures are checked on the threads that read from the sockets. So no replica's actor waits for that work,
- * and no queue of unchecked messages can grow.
+ * <p>Signatures are checked on the threads that read from the sockets. So no replica's actor waits
+ * for that work, and no queue of unchecked messages can grow.
  */
 @SuppressWarnings(
     "FutureReturnValueIgnored") // writes may be lost, and listeners learn of closed channels
@@ -70,7 +70,10 @@ public final class PbftTransport implements AutoCloseable {
      */
     PbftMessage verify(PeerId from, Bytes message);
 
-    /** Takes checked messages. The receiver must run {@code onDone} after processing them; otherwise the transport eventually stops reading from the connection. */
+    /**
+     * Takes checked messages. The receiver must run {@code onDone} after processing them; otherwise
+     * the transport eventually stops reading from the connection.
+     */
     void receive(PeerId from, List<PbftMessage> messages, Runnable onDone);
   }
 
@@ -96,7 +99,8 @@ public final class PbftTransport implements AutoCloseable {
   /**
    * Begins to connect to the replicas. If this participant is a replica, also opens its port.
    *
-   * @param localHost the interface to listen on and connect from; if empty, this participant's host in the trust list is used
+   * @param localHost the interface to listen on and connect from; if empty, this participant's host
+   *     in the trust list is used
    * @throws IllegalArgumentException if the port cannot be opened
    */
   public PbftTransport(

@@ -22,7 +22,10 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. When a key is created, the store records its public key. If the file holds a key that the store has not recorded, that key was used with a different store. This participant may then have cast votes that the current store does not contain.
+ * A participant's Ed25519 key pair. It is a PEM file in the data folder, beside the store. When a
+ * key is created, the store records its public key. If the file holds a key that the store has not
+ * recorded, that key was used with a different store. This participant may then have cast votes
+ * that the current store does not contain.
  *
  * @param privateKey in the form of PKCS#8
  * @param publicKey 32 bytes
@@ -49,7 +52,8 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
   }
 
   /**
-   * Returns the key in a data folder, and makes one if there is none. An existing key can be read even while a peer is running on the folder.
+   * Returns the key in a data folder, and makes one if there is none. An existing key can be read
+   * even while a peer is running on the folder.
    */
   public static SigningKey in(Path dataFolder) {
     if (Files.exists(dataFolder.resolve(FILE))) {

@@ -105,8 +105,8 @@ public record TrustList(SortedMap<PeerId, Participant> participants) {
   }
 
   /**
-   * Returns the replica set of a group. The group's id is a digest of the mesh's name, the group's name, and the replicas with
-   * their keys.
+   * Returns the replica set of a group. The group's id is a digest of the mesh's name, the group's
+   * name, and the replicas with their keys.
    */
   public ReplicaSet group(String meshName, String groupName) {
     List<String> members =

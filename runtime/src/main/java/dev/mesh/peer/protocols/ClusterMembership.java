@@ -23,8 +23,8 @@ import org.apache.pekko.cluster.typed.Cluster;
 
 /**
  * Translates the members of Pekko's cluster into peers. The address of a member says which peer it
- * is. If no peer is known at that address, the member is called a stranger. An example is the old actor system
- * of a peer that has started again elsewhere. Thread-safe.
+ * is. If no peer is known at that address, the member is called a stranger. An example is the old
+ * actor system of a peer that has started again elsewhere. Thread-safe.
  */
 public final class ClusterMembership {
   private static final Set<MemberStatus> IN_CLUSTER =

@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * Hosts {@link Bootstrap} and {@link Discovery}: greets contacts, founds or joins the mesh, and
  * enters Pekko's cluster if the mesh manages the cluster.
  *
- * <p>This peer's promise to join a set of founders is written to disk before it is sent to another peer. This
- * actor waits for the disk, so it needs a dispatcher that may block.
+ * <p>This peer's promise to join a set of founders is written to disk before it is sent to another
+ * peer. This actor waits for the disk, so it needs a dispatcher that may block.
  */
 public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(DiscoveryActor.class);

@@ -180,7 +180,9 @@ public final class GossipHub implements MeshGossip {
     entries = latest;
   }
 
-  /** Tells the subscribers about a changed entry, after {@link #updateEntries} has stored the entry. */
+  /**
+   * Tells the subscribers about a changed entry, after {@link #updateEntries} has stored the entry.
+   */
   synchronized void onChanged(AppEntry entry) {
     attached.ifPresent(there -> subscriptions.forEach(it -> it.offer(entry, executor(there))));
   }

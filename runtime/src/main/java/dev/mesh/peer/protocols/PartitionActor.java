@@ -39,12 +39,14 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
   public static final String NAME = "partition";
 
   /**
-   * How often the judge runs while a pending time-out may change the verdict. Much shorter than the judge's
-   * time-outs.
+   * How often the judge runs while a pending time-out may change the verdict. Much shorter than the
+   * judge's time-outs.
    */
   private static final Duration JUDGE_EVERY = Duration.ofMillis(PartitionJudge.INTERVAL_MILLIS);
 
-  /** How often the judge runs while no time-out is pending. An update triggers a judgement at once. */
+  /**
+   * How often the judge runs while no time-out is pending. An update triggers a judgement at once.
+   */
   private static final Duration JUDGE_SETTLED_EVERY = Duration.ofSeconds(3);
 
   /** The messages of this actor. */

@@ -27,7 +27,10 @@ public record PeerContext(
     return state().incarnation();
   }
 
-  /** Returns the read-only view of this peer, for callbacks on other threads; actors subscribe to {@link #updates}. */
+  /**
+   * Returns the read-only view of this peer, for callbacks on other threads; actors subscribe to
+   * {@link #updates}.
+   */
   public PeerState state() {
     return updates.state();
   }

@@ -51,7 +51,9 @@ public final class PeerMetadata {
   }
 
   /**
-   * Returns the id of this peer. A new folder gets a new id. A peer that has lost its place in the mesh ({@link #losePlace}) also gets a new id: its replicas are erased, and it joins the mesh as a new peer.
+   * Returns the id of this peer. A new folder gets a new id. A peer that has lost its place in the
+   * mesh ({@link #losePlace}) also gets a new id: its replicas are erased, and it joins the mesh as
+   * a new peer.
    *
    * @param name the first part of a new id
    */
@@ -70,7 +72,10 @@ public final class PeerMetadata {
         why);
   }
 
-  /** Records that this peer cannot continue under its id. The peer gets a new id at its next start on this folder. */
+  /**
+   * Records that this peer cannot continue under its id. The peer gets a new id at its next start
+   * on this folder.
+   */
   public void losePlace(String why) {
     put(PLACE_LOST, why);
   }
@@ -108,7 +113,9 @@ public final class PeerMetadata {
   }
 
   /**
-   * Saves the mesh that this peer belongs to. If the mesh has begun a new generation (after the loss of a majority), also clears the record of erased replicas, so that their groups can be founded again at this peer.
+   * Saves the mesh that this peer belongs to. If the mesh has begun a new generation (after the
+   * loss of a majority), also clears the record of erased replicas, so that their groups can be
+   * founded again at this peer.
    */
   public void save(FoundedMesh mesh) {
     Batch changes = new Batch();

@@ -5,11 +5,14 @@ import dev.mesh.protocols.heartbeat.HeartbeatSettings;
 import java.time.Duration;
 
 /**
- * The settings of the protocols' actors. {@code reference.conf} explains each value. A value is a constant in its actor, and not a setting, if it must be the same at all peers or if nobody needs to change it.
+ * The settings of the protocols' actors. {@code reference.conf} explains each value. A value is a
+ * constant in its actor, and not a setting, if it must be the same at all peers or if nobody needs
+ * to change it.
  *
  * @param manageCluster whether the mesh, and not the application, joins and leaves Pekko's cluster
  * @param readOnlyAfter how long a peer without a majority waits before it turns read-only
- * @param distrustBelow the reputation, 0 to 1, below which a peer is avoided as a neighbour and as a gossip partner
+ * @param distrustBelow the reputation, 0 to 1, below which a peer is avoided as a neighbour and as
+ *     a gossip partner
  */
 public record ProtocolSettings(
     Discovery discovery,

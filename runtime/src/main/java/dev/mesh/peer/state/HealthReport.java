@@ -12,12 +12,14 @@ import java.util.stream.Collectors;
 /**
  * The failure detector's results at one moment.
  *
- * @param health the health of other registered peers. A peer has an entry if this peer monitors it, or if it was ever suspected. A peer without an entry is up or has stopped
+ * @param health the health of other registered peers. A peer has an entry if this peer monitors it,
+ *     or if it was ever suspected. A peer without an entry is up or has stopped
  * @param observations details on the peers that this peer pings and on those that are suspected
  * @param present the registered peers that have neither stopped nor failed, this one included
  * @param unheard for each registered peer, the peers from which it reports hearing nothing
  * @param writable the registered peers that report being allowed to write
- * @param inTouch false after this peer was paused (SIGSTOP, long GC), until a majority has answered this peer
+ * @param inTouch false after this peer was paused (SIGSTOP, long GC), until a majority has answered
+ *     this peer
  */
 public record HealthReport(
     Map<PeerId, Health> health,

@@ -108,7 +108,10 @@ public final class PeerState {
         : Optional.empty();
   }
 
-  /** Returns the latest directory that this peer knows; version 0 until the mesh has created its directory. */
+  /**
+   * Returns the latest directory that this peer knows; version 0 until the mesh has created its
+   * directory.
+   */
   public Directory directory() {
     return directory;
   }
@@ -189,7 +192,9 @@ public final class PeerState {
     return neighbours;
   }
 
-  /** Returns the reputation (0 to 1) of each peer, including this peer. Unknown peers are absent. */
+  /**
+   * Returns the reputation (0 to 1) of each peer, including this peer. Unknown peers are absent.
+   */
   public Map<PeerId, Double> reputations() {
     return reputations.scores();
   }

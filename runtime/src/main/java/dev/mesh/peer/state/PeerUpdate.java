@@ -15,7 +15,8 @@ import java.util.Set;
 
 /**
  * Something that changed at this peer. Each update carries the whole new value, so only the latest
- * of its kind counts (for replicas: the latest of each group). {@link PeerUpdates} delivers the updates.
+ * of its kind counts (for replicas: the latest of each group). {@link PeerUpdates} delivers the
+ * updates.
  */
 public sealed interface PeerUpdate {
 

@@ -47,8 +47,8 @@ public final class PeerUpdates {
   }
 
   /**
-   * Sends an actor the latest update of each of these kinds, and then all later updates of these kinds. An actor that
-   * was restarted subscribes again, which replaces its first subscription.
+   * Sends an actor the latest update of each of these kinds, and then all later updates of these
+   * kinds. An actor that was restarted subscribes again, which replaces its first subscription.
    */
   public synchronized void subscribe(
       ActorRef<PeerUpdate> actor, Set<Class<? extends PeerUpdate>> kinds) {

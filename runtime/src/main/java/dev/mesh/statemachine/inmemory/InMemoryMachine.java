@@ -18,8 +18,10 @@ import java.util.concurrent.Executor;
 
 /**
  * Keeps a group's state in memory, in an application's {@link ReplicatedMachine}. Applying a
- * command writes nothing to disk. Instead, the whole state is stored when the log has become long. After a
- * restart, the machine loads the stored state and replays the later entries. A replica that must catch up also gets the stored state and the later entries. So the log is never compacted beyond the stored state.
+ * command writes nothing to disk. Instead, the whole state is stored when the log has become long.
+ * After a restart, the machine loads the stored state and replays the later entries. A replica that
+ * must catch up also gets the stored state and the later entries. So the log is never compacted
+ * beyond the stored state.
  */
 public final class InMemoryMachine implements StateMachine {
   /** The state is stored in parts of this size. */

@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/** Reads a stored state from its parts. Closing the stream also closes the underlying {@link GroupView}. */
+/**
+ * Reads a stored state from its parts. Closing the stream also closes the underlying {@link
+ * GroupView}.
+ */
 final class PartsInput extends InputStream {
   private final GroupView view;
   private final int count;

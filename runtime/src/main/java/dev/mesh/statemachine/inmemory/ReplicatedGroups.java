@@ -23,7 +23,8 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Creates the groups that replicate an application's machines, by sending commands to group 0, which keeps the directory of all groups. Thread-safe.
+ * Creates the groups that replicate an application's machines, by sending commands to group 0,
+ * which keeps the directory of all groups. Thread-safe.
  */
 public final class ReplicatedGroups {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);

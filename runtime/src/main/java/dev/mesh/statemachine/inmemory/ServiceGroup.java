@@ -21,8 +21,10 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The group of a state machine that belongs to the mesh itself, such as the table of locks. The group is created when any peer first sends it a command or a query, so an unused service costs nothing. All commands
- * must be safe to apply twice. Stages fail with {@link ReplicatedLogException}. Thread-safe.
+ * The group of a state machine that belongs to the mesh itself, such as the table of locks. The
+ * group is created when any peer first sends it a command or a query, so an unused service costs
+ * nothing. All commands must be safe to apply twice. Stages fail with {@link
+ * ReplicatedLogException}. Thread-safe.
  */
 public final class ServiceGroup {
   private final String name;

@@ -4,8 +4,8 @@ import dev.mesh.protocols.Bytes;
 import java.nio.ByteBuffer;
 
 /**
- * The keys under which a machine's state is stored. The state is divided into numbered parts, each a record with its own
- * checksum. A first record holds the number of parts.
+ * The keys under which a machine's state is stored. The state is divided into numbered parts, each
+ * a record with its own checksum. A first record holds the number of parts.
  */
 final class StatePart {
   /** The format of the records. */

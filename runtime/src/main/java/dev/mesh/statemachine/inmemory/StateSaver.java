@@ -45,7 +45,9 @@ final class StateSaver {
   }
 
   /**
-   * Returns whether a save can begin: no other save is under way, and no received snapshot waits for installation. A snapshot at or below {@code appliedIndex} does not count, because Raft will not install it.
+   * Returns whether a save can begin: no other save is under way, and no received snapshot waits
+   * for installation. A snapshot at or below {@code appliedIndex} does not count, because Raft will
+   * not install it.
    */
   synchronized boolean canSave(long appliedIndex) {
     boolean isInstalling =
@@ -55,7 +57,10 @@ final class StateSaver {
     return current == null && !isInstalling;
   }
 
-  /** Begins to store the state as of log entry {@code index}, and abandons any unfinished snapshot installation. */
+  /**
+   * Begins to store the state as of log entry {@code index}, and abandons any unfinished snapshot
+   * installation.
+   */
   synchronized void save(long index, List<Bytes> parts) {
     installation = null;
     Save save = new Save(index, parts, store.stage());

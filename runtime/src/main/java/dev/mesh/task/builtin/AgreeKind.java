@@ -30,17 +30,19 @@ import java.util.function.Consumer;
  */
 public final class AgreeKind implements TaskHandler {
   /**
-   * How many times at most the handler checks the runs. Each check and each pause is a durable step, and a
-   * task may have only 1,000 steps. The checks and the pauses between them add up to more than a day.
+   * How many times at most the handler checks the runs. Each check and each pause is a durable
+   * step, and a task may have only 1,000 steps. The checks and the pauses between them add up to
+   * more than a day.
    */
-  private static final int MAX_LOOKS = 480;
+  private static final int MAX_CHECKS = 480;
 
   private static final double FIRST_PAUSE_MILLIS = 50;
   private static final double LONGEST_PAUSE_MILLIS = 300_000;
   private static final double PAUSE_GROWTH = 1.25;
 
   /**
-   * Once enough runs agree, the handler keeps checking the remaining runs in order to detect differing results. It pauses at most this many more times.
+   * Once enough runs agree, the handler keeps checking the remaining runs in order to detect
+   * differing results. It pauses at most this many more times.
    */
   private static final int GRACE_PAUSES = 8;
 
@@ -70,7 +72,7 @@ public final class AgreeKind implements TaskHandler {
             String.class,
             () -> "%s:%08x-".formatted(context.id(), new SecureRandom().nextInt()));
     int gracePauses = 0;
-    for (int look = 0; look < MAX_LOOKS && gracePauses < GRACE_PAUSES; look++) {
+    for (int look = 0; look < MAX_CHECKS && gracePauses < GRACE_PAUSES; look++) {
       Stage stage =
           context.step("look-" + look, Stage.class, () -> look(prefix, task, context.deadline()));
       if (stage == Stage.ENDED) {

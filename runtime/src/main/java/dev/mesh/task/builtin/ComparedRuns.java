@@ -40,7 +40,8 @@ record ComparedRuns(Agreement rule, List<TaskView> runs) {
   }
 
   /**
-   * Returns whether another run should be submitted now. A new run must avoid the peers of all earlier runs, so it is submitted only when those peers are known.
+   * Returns whether another run should be submitted now. A new run must avoid the peers of all
+   * earlier runs, so it is submitted only when those peers are known.
    */
   boolean needsAnother() {
     return peers().size() < rule.of()

@@ -100,7 +100,9 @@ public final class NotifyKind implements TypedHandler<Notification> {
   }
 
   /**
-   * Returns a TLS context with the JDK's default CA certificates. The script {@code bin/mesh} starts peers without a trust store, because only this class needs one. In that case, this method loads the certificates itself.
+   * Returns a TLS context with the JDK's default CA certificates. The script {@code bin/mesh}
+   * starts peers without a trust store, because only this class needs one. In that case, this
+   * method loads the certificates itself.
    */
   private static SSLContext tls() {
     try {

@@ -14,7 +14,9 @@ import java.util.Optional;
  * @param latest the id of the latest task that the schedule has made
  */
 record Link(String schedule, long chain, Instant time, Optional<String> latest) {
-  /** A link must survive temporary failures: if a link failed permanently, the schedule would stop. */
+  /**
+   * A link must survive temporary failures: if a link failed permanently, the schedule would stop.
+   */
   private static final int RETRIES = Task.MAX_RETRIES;
 
   /**

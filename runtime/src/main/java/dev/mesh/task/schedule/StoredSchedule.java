@@ -14,7 +14,8 @@ import java.util.Optional;
 /**
  * A schedule as the shared memory keeps it, in JSON.
  *
- * @param chain the number of the chain of tasks that runs the schedule; a replaced schedule gets a new number
+ * @param chain the number of the chain of tasks that runs the schedule; a replaced schedule gets a
+ *     new number
  * @param started whether the first task of the chain is in the ledger
  */
 record StoredSchedule(
@@ -62,7 +63,10 @@ record StoredSchedule(
         job);
   }
 
-  /** Rounds the time until a deadline up to whole seconds. Otherwise that time would differ slightly whenever the same schedule is put again. */
+  /**
+   * Rounds the time until a deadline up to whole seconds. Otherwise that time would differ slightly
+   * whenever the same schedule is put again.
+   */
   private static Duration wholeSeconds(Duration exact) {
     return Duration.ofSeconds(exact.plusNanos(999_999_999).toSeconds());
   }

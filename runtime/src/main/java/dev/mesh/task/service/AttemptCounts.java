@@ -6,9 +6,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
-/**
- * Counts the finished handler runs in this actor system. A Pekko extension; thread-safe.
- */
+/** Counts the finished handler runs in this actor system. A Pekko extension; thread-safe. */
 public final class AttemptCounts implements Extension {
   private static final ExtensionId<AttemptCounts> ID =
       new ExtensionId<>() {

@@ -85,7 +85,10 @@ final class DeskHost implements LeaderService {
     desk.flatMap(it -> it.tick(present, node.now())).ifPresent(this::check);
   }
 
-  /** Closes the unused sessions of external programs, and tells the desk which of the other sessions have ended. If that query fails, the next check repeats it. */
+  /**
+   * Closes the unused sessions of external programs, and tells the desk which of the other sessions
+   * have ended. If that query fails, the next check repeats it.
+   */
   private void check(Desk.Sessions outside) {
     outside.unused().forEach(sessions::close);
     sessions
@@ -126,7 +129,10 @@ final class DeskHost implements LeaderService {
     }
   }
 
-  /** An entry that one desk has proposed. The outcome must not be reported to the desk of a later term. */
+  /**
+   * An entry that one desk has proposed. The outcome must not be reported to the desk of a later
+   * term.
+   */
   private final class ProposedEntry implements Proposal {
     private final Desk proposer;
 

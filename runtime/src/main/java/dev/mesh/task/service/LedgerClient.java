@@ -24,8 +24,8 @@ final class LedgerClient {
   private final OpenCalls calls;
 
   /**
-   * Generates call numbers. The numbers start at the current time, because late answers to calls from before
-   * a restart may still arrive.
+   * Generates call numbers. The numbers start at the current time, because late answers to calls
+   * from before a restart may still arrive.
    */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
 
@@ -38,7 +38,10 @@ final class LedgerClient {
     this.calls = calls;
   }
 
-  /** Returns the exception with which this peer currently refuses writes; empty if the peer accepts writes. */
+  /**
+   * Returns the exception with which this peer currently refuses writes; empty if the peer accepts
+   * writes.
+   */
   Optional<TasksException> refusal() {
     return readOnly
         .get()

@@ -67,7 +67,8 @@ final class MeshClaims implements TaskClaims {
   }
 
   /**
-   * Keeps a new session alive while the claim waits. If the claim gets tasks, the claiming program takes over the session; otherwise the session is closed.
+   * Keeps a new session alive while the claim waits. If the claim gets tasks, the claiming program
+   * takes over the session; otherwise the session is closed.
    */
   private CompletionStage<List<Claimed>> claimUnder(KeptSession session, Claim claim) {
     return claimUnder(session.id(), claim)

@@ -46,20 +46,20 @@ public final class MeshTasks implements Tasks {
    * @param log reads from the nearest replicas while this peer reaches no majority
    * @param readOnly returns the reason why this peer refuses writes now, if it does
    */
-  public record Mesh(
+  public record Environment(
       Supplier<GroupId> ledger,
       Supplier<ReplicatedLog> log,
       Supplier<Optional<String>> readOnly,
       LockService sessions) {}
 
-  private final Mesh mesh;
+  private final Environment mesh;
   private final LedgerClient ledger;
   private final Handlers handlers;
   private final int maxPayload;
   private final NotifySettings notifications;
 
   public MeshTasks(
-      Mesh mesh, TaskNode node, Handlers handlers, OpenCalls calls, TaskSettings settings) {
+      Environment mesh, TaskNode node, Handlers handlers, OpenCalls calls, TaskSettings settings) {
     this.mesh = mesh;
     this.ledger = new LedgerClient(mesh.readOnly(), node, calls);
     this.handlers = handlers;
@@ -131,7 +131,10 @@ public final class MeshTasks implements Tasks {
     return enqueueFrom(0, tasks, outcomes).thenApply(done -> outcomes);
   }
 
-  /** Submits the tasks in chunks. Each chunk waits until all tasks of the previous chunk are accepted or refused. */
+  /**
+   * Submits the tasks in chunks. Each chunk waits until all tasks of the previous chunk are
+   * accepted or refused.
+   */
   private CompletionStage<Void> enqueueFrom(int first, List<Task> tasks, List<Outcome> outcomes) {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);

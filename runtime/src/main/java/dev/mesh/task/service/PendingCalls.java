@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * The callers at this peer that wait for an answer from the ledger. Used only on the event loop. The
- * callers continue on another thread, because their callbacks may take long.
+ * The callers at this peer that wait for an answer from the ledger. Used only on the event loop.
+ * The callers continue on another thread, because their callbacks may take long.
  */
 final class PendingCalls {
   private record Answered(TaskCall call, Answer answer) {}

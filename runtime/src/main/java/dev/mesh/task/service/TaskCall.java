@@ -17,7 +17,8 @@ final class TaskCall extends OpenCalls.Call<Answer> {
   private volatile Optional<String> refusal = Optional.empty();
 
   /**
-   * @param givenUp a callback that stops the retries. It runs, on any thread, after the caller has been told of a failure
+   * @param givenUp a callback that stops the retries. It runs, on any thread, after the caller has
+   *     been told of a failure
    */
   TaskCall(Call call, Consumer<TaskCall> givenUp) {
     this.call = call;

@@ -42,10 +42,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs this peer's three state machines for tasks: the {@link Worker}, the {@link Desk}, and a machine that tracks the calls of local applications. The desk schedules all tasks, and exists only while this peer's
- * replica leads the ledger. The node runs on the event loop of the groups. Every event schedules a
- * turn if none is pending. A turn processes all events since the previous turn, so that many tasks
- * share messages and log entries.
+ * Runs this peer's three state machines for tasks: the {@link Worker}, the {@link Desk}, and a
+ * machine that tracks the calls of local applications. The desk schedules all tasks, and exists
+ * only while this peer's replica leads the ledger. The node runs on the event loop of the groups.
+ * Every event schedules a turn if none is pending. A turn processes all events since the previous
+ * turn, so that many tasks share messages and log entries.
  *
  * <p>Methods that other threads may call are marked with "any thread".
  */
@@ -345,7 +346,9 @@ public final class TaskNode {
   }
 
   /**
-   * Returns whether this peer must look for the leader. The result is true if no leader is known. It is also true if the known leader is not live and there is no local replica to report the next leader.
+   * Returns whether this peer must look for the leader. The result is true if no leader is known.
+   * It is also true if the known leader is not live and there is no local replica to report the
+   * next leader.
    */
   private boolean mustSeekLeader(WorkerLiveness present) {
     Optional<PeerId> known = leader.get();
@@ -361,7 +364,10 @@ public final class TaskNode {
     }
   }
 
-  /** Gives the desk the current hash ring for placing tasks. Call this method when peers have joined or left. Any thread. */
+  /**
+   * Gives the desk the current hash ring for placing tasks. Call this method when peers have joined
+   * or left. Any thread.
+   */
   public void updateRing() {
     run(
         () -> {
@@ -436,8 +442,7 @@ public final class TaskNode {
   }
 
   /**
-   * Drops old ended tasks and old performance records. Call this method periodically. Any
-   * thread.
+   * Drops old ended tasks and old performance records. Call this method periodically. Any thread.
    */
   public void forgetOld() {
     run(() -> worker.tick(now()));

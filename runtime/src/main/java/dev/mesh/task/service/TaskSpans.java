@@ -20,7 +20,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The OpenTelemetry spans of one run of a handler: the wait, the attempt, and each step. Only a
- * task with a trace has spans. The spans go to the JVM's global OpenTelemetry instance, if there is one.
+ * task with a trace has spans. The spans go to the JVM's global OpenTelemetry instance, if there is
+ * one.
  */
 record TaskSpans(Optional<Span> attempt) {
   static final TaskSpans NONE = new TaskSpans(Optional.empty());
@@ -35,8 +36,9 @@ record TaskSpans(Optional<Span> attempt) {
   }
 
   /**
-   * Records a span for the time that the task has waited, and starts the attempt's span. For the first attempt, the wait begins when the task
-   * is submitted; for a later attempt, when the task is awarded to the peer.
+   * Records a span for the time that the task has waited, and starts the attempt's span. For the
+   * first attempt, the wait begins when the task is submitted; for a later attempt, when the task
+   * is awarded to the peer.
    */
   static TaskSpans start(Execution.Run run) {
     return run.award()
@@ -74,7 +76,10 @@ record TaskSpans(Optional<Span> attempt) {
         .setParent(Context.root().with(parent));
   }
 
-  /** Calls the handler inside the attempt's span. That span becomes the parent of the spans and tasks that the handler creates. */
+  /**
+   * Calls the handler inside the attempt's span. That span becomes the parent of the spans and
+   * tasks that the handler creates.
+   */
   <T> T inAttempt(Callable<T> handler) throws Exception {
     return attempt.isEmpty() ? handler.call() : within(attempt.get(), handler);
   }

@@ -290,8 +290,8 @@ class MeshTasksTest {
   void readsAreStaleAndWritesRefusedWithoutAMajority() throws Exception {
     get(tasks.submit(Task.of("echo").id("seen")));
     Directory directory = app.mesh().state().directory();
-    MeshTasks.Mesh minority =
-        new MeshTasks.Mesh(
+    MeshTasks.Environment minority =
+        new MeshTasks.Environment(
             directory::ledger,
             ReplicatedLogExtension.get(app.system())::log,
             () -> Optional.of("this peer is read-only"),

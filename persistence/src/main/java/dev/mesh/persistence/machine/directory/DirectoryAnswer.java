@@ -12,7 +12,8 @@ import java.util.Optional;
  *
  * @param version the version of the directory after the command
  * @param group the group that {@link DirectoryCommand.CreateGroup} asked for
- * @param refusal why the command was refused and what to do; empty if the command succeeded, or if it repeats a command that succeeded
+ * @param refusal why the command was refused and what to do; empty if the command succeeded, or if
+ *     it repeats a command that succeeded
  */
 public record DirectoryAnswer(long version, Optional<GroupId> group, Optional<String> refusal) {
   private static final int FORMAT = 1;

@@ -18,7 +18,10 @@ public final class DirectoryClient {
     this.logs = logs;
   }
 
-  /** Proposes a change to group 0. If the group refuses the change, the stage does not fail: the answer contains the refusal. */
+  /**
+   * Proposes a change to group 0. If the group refuses the change, the stage does not fail: the
+   * answer contains the refusal.
+   */
   public CompletionStage<DirectoryAnswer> propose(DirectoryCommand command) {
     return logs.log()
         .propose(GroupId.META, command.encode())

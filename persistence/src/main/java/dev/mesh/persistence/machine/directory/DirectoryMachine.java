@@ -39,15 +39,16 @@ public final class DirectoryMachine extends StoredMachine {
   /**
    * Opens the directory. The directory is empty until the mesh is founded.
    *
-   * @param onChange a callback that receives each new version of the directory and must not block. It runs on the machine's thread, or on the store's thread after a snapshot was installed
+   * @param onChange a callback that receives each new version of the directory and must not block.
+   *     It runs on the machine's thread, or on the store's thread after a snapshot was installed
    */
   public static DirectoryMachine open(Store store, Consumer<Directory> onChange) {
     return new DirectoryMachine(GroupStore.open(store, GroupId.META, FORMAT), onChange);
   }
 
   /**
-   * Returns the directory with the changes of all applied commands. The directory's version is 0 until the mesh is
-   * founded. Thread-safe.
+   * Returns the directory with the changes of all applied commands. The directory's version is 0
+   * until the mesh is founded. Thread-safe.
    */
   public Directory directory() {
     return directory;

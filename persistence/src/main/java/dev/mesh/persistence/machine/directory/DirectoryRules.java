@@ -126,7 +126,8 @@ final class DirectoryRules {
 
   /**
    * Returns the registered peer with the same name and address as the new peer. The old peer has
-   * lost its disk and is replaced. Its replicas are then removed, as for any peer that is no longer registered.
+   * lost its disk and is replaced. Its replicas are then removed, as for any peer that is no longer
+   * registered.
    */
   private static Optional<PeerId> predecessor(DirectoryCommand.Register register, Directory now) {
     return now.peers().entrySet().stream()

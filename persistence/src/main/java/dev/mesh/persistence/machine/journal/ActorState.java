@@ -7,9 +7,9 @@ import dev.mesh.protocols.Bytes;
 import java.util.UUID;
 
 /**
- * The journal's metadata about one persistent actor: which writer may append, and
- * where the events end. All rules of {@link JournalMachine} look at this state only, so that
- * applying a command never reads an event. Used by the machine's thread.
+ * The journal's metadata about one persistent actor: which writer may append, and where the events
+ * end. All rules of {@link JournalMachine} look at this state only, so that applying a command
+ * never reads an event. Used by the machine's thread.
  */
 final class ActorState {
   private static final UUID NONE = new UUID(0, 0);
@@ -86,7 +86,10 @@ final class ActorState {
     return state;
   }
 
-  /** Decodes a stored state. {@code stored} is null if there was never a {@link JournalCommand.Claim} for the actor. */
+  /**
+   * Decodes a stored state. {@code stored} is null if there was never a {@link
+   * JournalCommand.Claim} for the actor.
+   */
   static ActorState ofStored(Bytes stored) {
     return stored == null ? new ActorState() : decode(stored);
   }

@@ -16,7 +16,10 @@ final class ActorStates {
   private static final class Cached {
     final ActorState state;
 
-    /** The number of the write that contains the last change; 0 if nothing changed since the state was read. */
+    /**
+     * The number of the write that contains the last change; 0 if nothing changed since the state
+     * was read.
+     */
     long writeNumber;
 
     Cached(ActorState state) {

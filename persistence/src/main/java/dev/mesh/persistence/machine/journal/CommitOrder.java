@@ -13,13 +13,16 @@ import dev.mesh.protocols.Bytes;
  * eventsBySlices} queries. Each event has a commit number, counted from 1 in its group. The numbers
  * are the same at every replica and are never used again.
  *
- * <p>The events of one append are called a run. The events of a run have consecutive commit numbers. Each run is stored in two rows: the key of one row contains the commit number of the run's last event, and the key of the other contains the persistence id. Used
- * by the machine's thread.
+ * <p>The events of one append are called a run. The events of a run have consecutive commit
+ * numbers. Each run is stored in two rows: the key of one row contains the commit number of the
+ * run's last event, and the key of the other contains the persistence id. Used by the machine's
+ * thread.
  */
 final class CommitOrder {
   /**
-   * The maximum number of runs that one command deletes, because each run must be read before it is deleted. The remaining
-   * runs are left to the next deletion, and queries do not show them meanwhile.
+   * The maximum number of runs that one command deletes, because each run must be read before it is
+   * deleted. The remaining runs are left to the next deletion, and queries do not show them
+   * meanwhile.
    */
   private static final int MAX_RUNS_DELETED = 1024;
 

@@ -9,7 +9,8 @@ import dev.mesh.protocols.Bytes;
  * actor.
  *
  * @param epoch the epoch that began with the last {@link JournalCommand.Claim}
- * @param highestSeqNr the sequence number of the last event that was ever appended; 0 if there is none
+ * @param highestSeqNr the sequence number of the last event that was ever appended; 0 if there is
+ *     none
  * @param deletedTo the sequence number up to which all events are deleted; 0 if no event is deleted
  */
 public record JournalAnswer(Status status, long epoch, long highestSeqNr, long deletedTo) {
@@ -18,7 +19,8 @@ public record JournalAnswer(Status status, long epoch, long highestSeqNr, long d
     /** The command was applied, now or when it was first committed. */
     DONE,
     /**
-     * A later recovery has taken over the persistence id with a {@link JournalCommand.Claim}, or another actor writes with the same id.
+     * A later recovery has taken over the persistence id with a {@link JournalCommand.Claim}, or
+     * another actor writes with the same id.
      */
     FENCED,
     /** Other events already have these sequence numbers. */

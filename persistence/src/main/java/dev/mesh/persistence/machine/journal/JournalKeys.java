@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * The keys under which the journal is stored. Each row of {@link JournalMachine} has one of these keys; the first
- * byte says what the row is:
+ * The keys under which the journal is stored. Each row of {@link JournalMachine} has one of these
+ * keys; the first byte says what the row is:
  *
  * <ul>
  *   <li>{@code 1}, persistence id: the {@link ActorState}
@@ -19,7 +19,9 @@ import java.util.UUID;
  *   <li>{@code 7}: the last commit number
  * </ul>
  *
- * In keys of kinds 2 to 5, the persistence id is prefixed with its length (2 bytes). Sequence numbers and commit numbers take 8 bytes, save ids 16 bytes, and part numbers 4 bytes. {@code GroupKeys} says where a group's rows are in the peer's store.
+ * In keys of kinds 2 to 5, the persistence id is prefixed with its length (2 bytes). Sequence
+ * numbers and commit numbers take 8 bytes, save ids 16 bytes, and part numbers 4 bytes. {@code
+ * GroupKeys} says where a group's rows are in the peer's store.
  */
 final class JournalKeys {
   private static final byte ACTOR = 1;

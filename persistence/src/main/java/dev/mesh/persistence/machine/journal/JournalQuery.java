@@ -89,8 +89,8 @@ public sealed interface JournalQuery {
   }
 
   /**
-   * Lists the persistence ids that have ever had an event, starting after the id {@code after}. The answer is an
-   * {@link IdsPage}.
+   * Lists the persistence ids that have ever had an event, starting after the id {@code after}. The
+   * answer is an {@link IdsPage}.
    */
   record PersistenceIds(String after, int limit) implements JournalQuery {
     static final int KIND = 5;
@@ -182,7 +182,8 @@ public sealed interface JournalQuery {
   /**
    * An event with its commit number.
    *
-   * @param number the commit number: the event's position among all events that the group has committed, counted from 1
+   * @param number the commit number: the event's position among all events that the group has
+   *     committed, counted from 1
    * @param row the stored event, see {@link EventsPage}
    */
   record CommittedEvent(long number, String persistenceId, long seqNr, Bytes row) {}
@@ -190,7 +191,8 @@ public sealed interface JournalQuery {
   /**
    * Events in the order of their commit numbers.
    *
-   * @param through a commit number; all matching events up to this number are in this page or an earlier page
+   * @param through a commit number; all matching events up to this number are in this page or an
+   *     earlier page
    * @param last the number of the last event that the group has committed
    */
   record SlicesPage(long through, long last, List<CommittedEvent> events) {

@@ -12,7 +12,10 @@ import java.util.Optional;
  * put is left out if the key was changed later, and a deletion is left out if the key exists again.
  */
 final class ChangesScan implements GroupView.Visitor {
-  /** The maximum number of changes read for one page. This limits the work when most changes are in namespaces other than the watched one. */
+  /**
+   * The maximum number of changes read for one page. This limits the work when most changes are in
+   * namespaces other than the watched one.
+   */
   private static final int MAX_READ = 4096;
 
   private final GroupView view;

@@ -7,7 +7,8 @@ import java.util.Optional;
 /**
  * Says when an entry is removed without a client's request.
  *
- * @param expiresAtMillis the expiry time in milliseconds since the epoch, or {@link MemoryCommand#NEVER}
+ * @param expiresAtMillis the expiry time in milliseconds since the epoch, or {@link
+ *     MemoryCommand#NEVER}
  * @param session if present, the entry is removed when this session ends
  */
 public record Lifetime(long expiresAtMillis, Optional<String> session) {

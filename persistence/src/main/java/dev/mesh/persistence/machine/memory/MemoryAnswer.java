@@ -7,10 +7,10 @@ import dev.mesh.protocols.Bytes;
 /**
  * The answer to a {@link MemoryCommand}.
  *
- * @param number a result whose meaning depends on the command and the status. After a put, a deletion or a mismatch: the key's
- *     version (0 if the key does not exist). After an expiry: the number of deleted entries. If the
- *     memory is full: the number of keys or bytes in it. After a transaction: the version of the
- *     last value written
+ * @param number a result whose meaning depends on the command and the status. After a put, a
+ *     deletion or a mismatch: the key's version (0 if the key does not exist). After an expiry: the
+ *     number of deleted entries. If the memory is full: the number of keys or bytes in it. After a
+ *     transaction: the version of the last value written
  * @param detail the new value of a counter, or the position of the failed comparison in a
  *     transaction; otherwise 0
  */

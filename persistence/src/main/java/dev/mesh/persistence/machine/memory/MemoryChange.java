@@ -9,7 +9,8 @@ import java.util.Optional;
 /**
  * One change of a key, as watchers receive it.
  *
- * @param revision the number of the change in its group; for a put, it is also the key's new version
+ * @param revision the number of the change in its group; for a put, it is also the key's new
+ *     version
  * @param entry the new value; empty unless the kind is {@link Kind#PUT}
  */
 public record MemoryChange(Kind kind, String key, long revision, Optional<MemoryEntry> entry) {

@@ -42,7 +42,8 @@ public sealed interface MemoryCommand {
    * Stores a value, if the key has the expected version and the memory stays within its limits.
    *
    * @param expected {@link #ANY}, {@link #ABSENT} or the version that the key must have
-   * @param limits how much the memory of the group may hold; the limits do not apply to a put that adds neither a key nor bytes
+   * @param limits how much the memory of the group may hold; the limits do not apply to a put that
+   *     adds neither a key nor bytes
    */
   record Put(
       String namespace,

@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The keys under which the shared memory is stored. Each row of {@link MemoryMachine} has one of these keys; the
- * first byte says what the row is:
+ * The keys under which the shared memory is stored. Each row of {@link MemoryMachine} has one of
+ * these keys; the first byte says what the row is:
  *
  * <ul>
  *   <li>{@code 0x11}, namespace, key: the {@link MemoryEntry}, which is the value itself
@@ -19,8 +19,8 @@ import java.util.Arrays;
  *
  * Each namespace and session is prefixed with its length (2 bytes). With this layout, entries are
  * sorted by the bytes of their keys, expiries by time and changes by revision. The namespace
- * decides which group stores an entry. {@code GroupKeys} says where a group's rows are in the peer's
- * store.
+ * decides which group stores an entry. {@code GroupKeys} says where a group's rows are in the
+ * peer's store.
  */
 final class MemoryKeys {
   private static final byte ENTRY = 0x11;
@@ -79,7 +79,8 @@ final class MemoryKeys {
   }
 
   /**
-   * Returns the first key of a session's bindings. A binding is a row that marks an entry for deletion when the session ends.
+   * Returns the first key of a session's bindings. A binding is a row that marks an entry for
+   * deletion when the session ends.
    */
   static byte[] bindingsOf(String session) {
     return name(ByteBuffer.allocate(1 + nameSize(session, "")).put(BINDING), session, "");

@@ -238,7 +238,10 @@ public final class MemoryMachine implements MachinePart {
     recordChange(totals().replaced(row, old, next), change, changes);
   }
 
-  /** Returns the keys of an entry's index rows. These rows are used to find the entry when it expires or its session ends. */
+  /**
+   * Returns the keys of an entry's index rows. These rows are used to find the entry when it
+   * expires or its session ends.
+   */
   private static List<byte[]> indexRows(Row name, Lifetime lifetime) {
     List<byte[]> indexes = new ArrayList<>(0);
     if (lifetime.expires()) {

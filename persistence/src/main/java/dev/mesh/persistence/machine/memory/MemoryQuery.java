@@ -113,8 +113,8 @@ public sealed interface MemoryQuery {
   }
 
   /**
-   * Lists the keys that have changed after the revision {@code since}, in all namespaces. The answer is a {@link
-   * KeysPage}.
+   * Lists the keys that have changed after the revision {@code since}, in all namespaces. The
+   * answer is a {@link KeysPage}.
    */
   record ChangedKeys(long since, int maxBytes) implements MemoryQuery {
     static final int KIND = 8;

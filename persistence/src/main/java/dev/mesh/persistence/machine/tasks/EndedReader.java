@@ -99,7 +99,10 @@ public final class EndedReader {
         call.number(), first.values().stream().limit(call.filter().limit()).toList());
   }
 
-  /** Adds a task to {@code first} if it matches the filter. If {@code first} then exceeds the filter's limit, removes the task with the highest id. */
+  /**
+   * Adds a task to {@code first} if it matches the filter. If {@code first} then exceeds the
+   * filter's limit, removes the task with the highest id.
+   */
   private static void add(
       TaskRecord task, Call.Filter filter, NavigableMap<String, TaskView> first) {
     TaskView view = TaskView.of(task).brief();

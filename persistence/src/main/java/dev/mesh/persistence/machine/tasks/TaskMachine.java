@@ -28,7 +28,8 @@ import java.util.concurrent.Executor;
 /**
  * The replicated state machine of a task ledger. The state is in memory, and the log makes it
  * durable. When the log has grown long, a checkpoint stores all changes since the previous
- * checkpoint, so that the log can be truncated. A task that is submitted and ends between two checkpoints is therefore never stored in a separate row.
+ * checkpoint, so that the log can be truncated. A task that is submitted and ends between two
+ * checkpoints is therefore never stored in a separate row.
  */
 public final class TaskMachine implements StateMachine {
   private final GroupStore store;
@@ -38,8 +39,8 @@ public final class TaskMachine implements StateMachine {
   private long storedIndex;
 
   /**
-   * The latest checkpoint's pages of ended tasks, kept here while they cannot be read from disk yet. The pages become readable
-   * with the write numbered {@link #readableAfter}.
+   * The latest checkpoint's pages of ended tasks, kept here while they cannot be read from disk
+   * yet. The pages become readable with the write numbered {@link #readableAfter}.
    */
   private List<EndedTasks.Page> unreadable = List.of();
 

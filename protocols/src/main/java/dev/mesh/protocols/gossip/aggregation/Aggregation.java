@@ -38,7 +38,8 @@ public final class Aggregation {
   private static final double MIN_COMPLETE = 0.75;
 
   /**
-   * An epoch lasts at most this many times its usual length, because a peer may have died, and only a new epoch makes up for its lost mass.
+   * An epoch lasts at most this many times its usual length, because a peer may have died, and only
+   * a new epoch makes up for its lost mass.
    */
   private static final long MAX_AGE_EPOCHS = 20;
 
@@ -48,7 +49,8 @@ public final class Aggregation {
    * This peer's contribution if an epoch starts in this round.
    *
    * @param values finite numbers by name, at most {@value Epoch#MAX_NAMES} names in the whole mesh
-   * @param isRoot whether this peer considers itself the root; this should be true at exactly one of the reachable peers
+   * @param isRoot whether this peer considers itself the root; this should be true at exactly one
+   *     of the reachable peers
    * @param otherPeers the approximate number of other peers
    */
   public record Sample(Map<String, Double> values, boolean isRoot, int otherPeers) {
@@ -79,7 +81,8 @@ public final class Aggregation {
   private final List<Send> sends = new ArrayList<>();
 
   /**
-   * The sequence number of the last share. It starts at a random number: a restarted peer must not reuse numbers that others have already counted in the current epoch.
+   * The sequence number of the last share. It starts at a random number: a restarted peer must not
+   * reuse numbers that others have already counted in the current epoch.
    */
   private long sequence;
 

@@ -8,7 +8,10 @@ import java.util.Set;
 
 /** The messages of {@link Aggregation}. Their size does not depend on the number of peers. */
 public sealed interface AggregationMessage {
-  /** The largest plausible epoch number. Even with a new epoch every ten rounds, no mesh runs long enough to reach this number. */
+  /**
+   * The largest plausible epoch number. Even with a new epoch every ten rounds, no mesh runs long
+   * enough to reach this number.
+   */
   long MAX_EPOCH = 1L << 40;
 
   /** The largest plausible weight or count in a share, because each peer contributes at most 1. */
@@ -26,7 +29,8 @@ public sealed interface AggregationMessage {
   }
 
   /**
-   * Gives the receiver a part of the sender's {@link Mass}. The sender repeats the share until the {@link Ack} arrives; the receiver counts the share once.
+   * Gives the receiver a part of the sender's {@link Mass}. The sender repeats the share until the
+   * {@link Ack} arrives; the receiver counts the share once.
    *
    * @param sequence identifies the share among those of the sender
    */
@@ -48,7 +52,8 @@ public sealed interface AggregationMessage {
    * A part of what all peers contributed at the start of an epoch. The masses of all peers and of
    * all messages in flight always add up to the total.
    *
-   * @param weight a part of the reference weight, to which each root (see {@link Aggregation}) contributes 1
+   * @param weight a part of the reference weight, to which each root (see {@link Aggregation})
+   *     contributes 1
    * @param roots the known roots
    * @param parts the parts of the values, by name
    */

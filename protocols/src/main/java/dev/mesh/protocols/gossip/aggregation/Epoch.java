@@ -14,7 +14,8 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * One peer's state in one epoch of {@link Aggregation}. Invariant: unless a peer dies, the {@link Mass} held by all peers plus the shares in flight equals the sum of all contributions.
+ * One peer's state in one epoch of {@link Aggregation}. Invariant: unless a peer dies, the {@link
+ * Mass} held by all peers plus the shares in flight equals the sum of all contributions.
  */
 final class Epoch {
   /**
@@ -23,10 +24,16 @@ final class Epoch {
    */
   static final int MAX_PENDING = 32;
 
-  /** The maximum number of shares that a peer accepts in an epoch. Further shares are not acknowledged, so their senders keep them. */
+  /**
+   * The maximum number of shares that a peer accepts in an epoch. Further shares are not
+   * acknowledged, so their senders keep them.
+   */
   static final int MAX_RECEIPTS = 1024;
 
-  /** The maximum number of named values. A share that would exceed this limit is not acknowledged, so its sender keeps it. */
+  /**
+   * The maximum number of named values. A share that would exceed this limit is not acknowledged,
+   * so its sender keeps it.
+   */
   static final int MAX_NAMES = 64;
 
   /** The maximum number of roots. If there are more, count and sum stay unknown. */
@@ -92,7 +99,10 @@ final class Epoch {
     pending.remove(sequence);
   }
 
-  /** Adds a share to the held mass. Returns whether the share has been counted, by this call or an earlier call. */
+  /**
+   * Adds a share to the held mass. Returns whether the share has been counted, by this call or an
+   * earlier call.
+   */
   boolean add(Share share) {
     Receipt receipt = new Receipt(share.from(), share.sequence());
     if (receipts.contains(receipt)) {

@@ -10,7 +10,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The signatures of a quorum for one vote. In a prepared certificate, the primary's signature is taken from its PRE-PREPARE. When sent as a separate message, a certificate proves a stable
+ * The signatures of a quorum for one vote. In a prepared certificate, the primary's signature is
+ * taken from its PRE-PREPARE. When sent as a separate message, a certificate proves a stable
  * checkpoint.
  */
 public record Certificate(Vote vote, SortedMap<PeerId, Bytes> signatures) implements PbftMessage {

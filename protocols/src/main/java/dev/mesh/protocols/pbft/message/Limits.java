@@ -1,8 +1,8 @@
 package dev.mesh.protocols.pbft.message;
 
 /**
- * The size parameters of the protocol, which must be equal at all replicas. Only tests use values other than
- * {@link #USUAL}.
+ * The size parameters of the protocol, which must be equal at all replicas. Only tests use values
+ * other than {@link #USUAL}.
  *
  * @param checkpointInterval the distance between two checkpoints, in sequence numbers
  * @param chunkBytes the size of the parts in which a replica fetches a checkpoint's state

@@ -4,7 +4,10 @@ package dev.mesh.protocols.pbft.message;
 public enum Phase {
   /** The primary gives a batch its sequence number. */
   PRE_PREPARE,
-  /** A backup has accepted the PRE-PREPARE, and will accept no other PRE-PREPARE for this view and sequence number. */
+  /**
+   * A backup has accepted the PRE-PREPARE, and will accept no other PRE-PREPARE for this view and
+   * sequence number.
+   */
   PREPARE,
   /** A replica has a prepared certificate on disk. */
   COMMIT,

@@ -8,11 +8,15 @@ import java.util.Set;
 /**
  * The 3f + 1 replicas of a group, of which f may be faulty in any way.
  *
- * @param groupId the id of the group. All signed content includes this id, so that no signature is valid in another group
+ * @param groupId the id of the group. All signed content includes this id, so that no signature is
+ *     valid in another group
  * @param replicas the replicas, in the order in which they become primary
  */
 public record ReplicaSet(Bytes groupId, List<PeerId> replicas) {
-  /** The maximum size of a group. A NEW-VIEW grows with the square of the number of replicas, and must fit in one message. */
+  /**
+   * The maximum size of a group. A NEW-VIEW grows with the square of the number of replicas, and
+   * must fit in one message.
+   */
   public static final int MAX_REPLICAS = 22;
 
   public ReplicaSet {

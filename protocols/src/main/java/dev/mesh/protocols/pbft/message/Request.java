@@ -7,7 +7,8 @@ import dev.mesh.protocols.Bytes;
 /**
  * A command that a client has signed.
  *
- * @param number the request's number, which increases within the lane. A request is executed only if its number is greater than all numbers already executed in that lane
+ * @param number the request's number, which increases within the lane. A request is executed only
+ *     if its number is greater than all numbers already executed in that lane
  */
 public record Request(Lane lane, long number, Bytes command, Bytes signature)
     implements PbftMessage {

@@ -9,7 +9,8 @@ import java.util.Optional;
  * others answer with what the sender lacks.
  *
  * @param isActive whether the view has begun; false while the replica waits for the NEW-VIEW
- * @param wantedView the view that the replica wants to be in; greater than {@code view} if the replica wants another primary
+ * @param wantedView the view that the replica wants to be in; greater than {@code view} if the
+ *     replica wants another primary
  * @param stable the sequence number of the stable checkpoint
  * @param committed the sequence number up to which all batches are committed
  * @param recovery present while the replica does not vote because it has lost its disk

@@ -7,10 +7,11 @@ import dev.mesh.protocols.PeerId;
 import java.util.List;
 
 /**
- * A replica's promise not to vote in any view before {@code view}, together with what it has prepared in
- * the earlier views.
+ * A replica's promise not to vote in any view before {@code view}, together with what it has
+ * prepared in the earlier views.
  *
- * @param prepared the replica's latest prepared certificate for each sequence number above the stable checkpoint, in ascending order
+ * @param prepared the replica's latest prepared certificate for each sequence number above the
+ *     stable checkpoint, in ascending order
  */
 public record ViewChange(
     long view, Certificate stable, List<Certificate> prepared, PeerId signer, Bytes signature)

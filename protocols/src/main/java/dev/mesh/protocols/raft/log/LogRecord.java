@@ -10,7 +10,9 @@ import java.util.List;
  * replays them at start.
  *
  * <p>Once a {@link CompactedTo} or {@link SnapshotInstalled} is on disk, the log writer may delete
- * records from the front of the log. It must keep the first {@link Appended} that holds an entry after the {@link SnapshotMark}, and all later records. The deleted records may include the latest {@link TermAndVote}, so that record is written again with each mark.
+ * records from the front of the log. It must keep the first {@link Appended} that holds an entry
+ * after the {@link SnapshotMark}, and all later records. The deleted records may include the latest
+ * {@link TermAndVote}, so that record is written again with each mark.
  */
 public sealed interface LogRecord {
   /** Writes the record: one byte for its kind, then its fields. */

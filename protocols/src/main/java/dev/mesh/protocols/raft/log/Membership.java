@@ -32,7 +32,10 @@ import java.util.TreeSet;
  */
 public record Membership(
     List<PeerId> voters, List<PeerId> learners, SortedMap<PeerId, Long> incarnations) {
-  /** The incarnation of the replicas that founded the group. Replicas that are created later get a random incarnation. */
+  /**
+   * The incarnation of the replicas that founded the group. Replicas that are created later get a
+   * random incarnation.
+   */
   public static final long FIRST_INCARNATION = 0;
 
   public static final int MAX_MEMBERS = 100;
@@ -132,9 +135,10 @@ public record Membership(
    * Returns the membership that applies after an operator has declared {@code lost} peers gone for
    * good.
    *
-   * <p>If the remaining voters are a majority, the membership is unchanged, because these voters can remove the lost peers
-   * by an ordinary change. Otherwise the lost peers are dropped from the membership at once. If no
-   * voter remains, the result is {@link #NONE}, because a learner may lack committed entries.
+   * <p>If the remaining voters are a majority, the membership is unchanged, because these voters
+   * can remove the lost peers by an ordinary change. Otherwise the lost peers are dropped from the
+   * membership at once. If no voter remains, the result is {@link #NONE}, because a learner may
+   * lack committed entries.
    */
   public Membership afterLossOf(Collection<PeerId> lost) {
     List<PeerId> left = voters.stream().filter(voter -> !lost.contains(voter)).toList();

@@ -8,8 +8,9 @@ import java.util.TreeMap;
 
 /**
  * All memberships in the log, each in force from its entry on. A replica uses the latest one,
- * committed or not (thesis §4.1). If the entry with that membership is removed from the log, the previous membership is in force
- * again. Peers that an operator has declared lost are taken out by {@link Membership#afterLossOf}.
+ * committed or not (thesis §4.1). If the entry with that membership is removed from the log, the
+ * previous membership is in force again. Peers that an operator has declared lost are taken out by
+ * {@link Membership#afterLossOf}.
  */
 public final class MembershipHistory {
   private final TreeMap<Long, Membership> from = new TreeMap<>();
@@ -38,7 +39,9 @@ public final class MembershipHistory {
     return from.floorEntry(index).getValue();
   }
 
-  /** Returns whether the replica of {@code peer} was a voter before the latest change of membership. */
+  /**
+   * Returns whether the replica of {@code peer} was a voter before the latest change of membership.
+   */
   public boolean wasVoter(PeerId peer, long incarnation) {
     Map.Entry<Long, Membership> previous = from.lowerEntry(latestIndex);
     return previous != null && previous.getValue().isVoter(peer, incarnation);

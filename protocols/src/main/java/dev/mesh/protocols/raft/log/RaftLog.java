@@ -15,7 +15,10 @@ public final class RaftLog {
   private SnapshotMark compacted;
   private Entry[] ring = new Entry[LEAST_SLOTS];
 
-  /** For each slot, a running total of entry sizes, up to and including the slot's entry. The total starts when the process starts. */
+  /**
+   * For each slot, a running total of entry sizes, up to and including the slot's entry. The total
+   * starts when the process starts.
+   */
   private long[] weight = new long[LEAST_SLOTS];
 
   private int head;

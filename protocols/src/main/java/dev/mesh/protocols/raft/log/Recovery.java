@@ -6,8 +6,9 @@ import java.util.Set;
 
 /**
  * Rebuilds a replica's persistent state at start from its log records, in the order they were
- * written. Throws {@link IllegalStateException} if the records contradict each other. A record of a vote or of acknowledged entries could then be missing, so the replica must not take part in the group. Not
- * thread-safe.
+ * written. Throws {@link IllegalStateException} if the records contradict each other. A record of a
+ * vote or of acknowledged entries could then be missing, so the replica must not take part in the
+ * group. Not thread-safe.
  *
  * <p>The log writer may have deleted the oldest records (see {@link LogRecord}), so the first entry
  * may have any index. A later compaction mark must then cover the gap.
@@ -25,8 +26,8 @@ public final class Recovery {
   /**
    * Begins with the state of a replica that has no records.
    *
-   * @param bootstrap the founding members of the group, which every founder must list identically; {@link
-   *     Membership#NONE} for a replica that joins later. Records on disk take precedence
+   * @param bootstrap the founding members of the group, which every founder must list identically;
+   *     {@link Membership#NONE} for a replica that joins later. Records on disk take precedence
    */
   public Recovery(Membership bootstrap) {
     this.compacted = SnapshotMark.beginning(bootstrap);
@@ -128,7 +129,8 @@ public final class Recovery {
   }
 
   /**
-   * Replays a truncation. Does nothing if no entry or snapshot mark has been replayed yet, because the log writer has then already deleted the truncated entries.
+   * Replays a truncation. Does nothing if no entry or snapshot mark has been replayed yet, because
+   * the log writer has then already deleted the truncated entries.
    */
   private void truncate(long fromIndex) {
     if (!begun) {

@@ -35,7 +35,8 @@ final class Awards {
   private static final int MAX_SENT = 5;
 
   /**
-   * Time after which the remaining tasks of a stopped peer go to other workers. A peer gives its tasks back when it stops, but that message may have reached only the previous leader.
+   * Time after which the remaining tasks of a stopped peer go to other workers. A peer gives its
+   * tasks back when it stops, but that message may have reached only the previous leader.
    */
   static final long STOPPED_AFTER_MILLIS = 200;
 
@@ -205,7 +206,10 @@ final class Awards {
     }
   }
 
-  /** Takes back the tasks that a peer held before its restart, because the peer no longer knows them. */
+  /**
+   * Takes back the tasks that a peer held before its restart, because the peer no longer knows
+   * them.
+   */
   void loseBefore(WorkerId worker) {
     for (TaskRecord task : state.openTasks()) {
       if (task.isHeld()) {
@@ -242,7 +246,8 @@ final class Awards {
   }
 
   /**
-   * Records in the log that a task's worker was lost or has returned the task, and lets the task wait for another worker.
+   * Records in the log that a task's worker was lost or has returned the task, and lets the task
+   * wait for another worker.
    */
   void giveBack(String id, long token, boolean lost, String why) {
     Drafts.Draft draft = desk.draft();

@@ -95,7 +95,10 @@ final class BlockedTasks {
         predecessor, (any, all) -> all.remove(id) && all.isEmpty() ? null : all);
   }
 
-  /** Returns the reason why a task waits here, as a text for users; empty if the task is not blocked. */
+  /**
+   * Returns the reason why a task waits here, as a text for users; empty if the task is not
+   * blocked.
+   */
   Optional<String> why(TaskRecord task, Predecessors after) {
     List<String> open = task.award().isPresent() ? List.of() : open(after);
     if (open.isEmpty()) {

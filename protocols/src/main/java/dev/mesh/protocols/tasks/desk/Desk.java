@@ -32,9 +32,10 @@ import java.util.function.Predicate;
  * leader creates a new desk from the {@link LedgerState}. A pure state machine, not thread-safe.
  * Times are wall clock milliseconds.
  *
- * <p>Every change takes the same path. The change is added to the current draft of a log entry. {@link
- * #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed} runs the
- * follow-up action of each change, such as an answer to the caller or an order to a worker.
+ * <p>Every change takes the same path. The change is added to the current draft of a log entry.
+ * {@link #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed}
+ * runs the follow-up action of each change, such as an answer to the caller or an order to a
+ * worker.
  *
  * <p>Where to find each rule:
  *
@@ -58,12 +59,14 @@ public final class Desk {
 
   /**
    * Ended tasks are stored in pages, and the tasks of one retention period are spread over at least
-   * this many pages. A page is dropped as a whole, so a task may be kept up to 10% longer than the retention period.
+   * this many pages. A page is dropped as a whole, so a task may be kept up to 10% longer than the
+   * retention period.
    */
   private static final int PAGES_PER_RETENTION = 10;
 
   /**
-   * The maximum number of dropped tasks whose ids the ledger remembers. Each id takes heap space at every replica.
+   * The maximum number of dropped tasks whose ids the ledger remembers. Each id takes heap space at
+   * every replica.
    */
   static final int MAX_DROPPED_IDS = 500_000;
 
@@ -95,8 +98,10 @@ public final class Desk {
   /**
    * The sessions of programs outside the mesh.
    *
-   * @param inUse the sessions that hold tasks; if any of these sessions have ended, the host passes them to {@link #sessionsEnded}
-   * @param unused the sessions that were opened for a single claim and no longer hold a task; the host closes these sessions
+   * @param inUse the sessions that hold tasks; if any of these sessions have ended, the host passes
+   *     them to {@link #sessionsEnded}
+   * @param unused the sessions that were opened for a single claim and no longer hold a task; the
+   *     host closes these sessions
    */
   public record Sessions(Set<String> inUse, Set<String> unused) {}
 
@@ -174,7 +179,8 @@ public final class Desk {
    * Runs all timers that are due. Call it about ten times a second while the desk is not idle.
    *
    * @param present the live, failed and stopped workers
-   * @return the sessions that the host has to check; present about once a second, and empty otherwise
+   * @return the sessions that the host has to check; present about once a second, and empty
+   *     otherwise
    */
   public Optional<Sessions> tick(WorkerLiveness present, long time) {
     advanceTime(time);
@@ -218,8 +224,9 @@ public final class Desk {
   }
 
   /**
-   * Drops ended tasks that are too old or take too much space. Their ids stay known for twice the retention period, up to a limit of about {@value #MAX_DROPPED_IDS} ids. Call this now and then, also while
-   * the desk is idle.
+   * Drops ended tasks that are too old or take too much space. Their ids stay known for twice the
+   * retention period, up to a limit of about {@value #MAX_DROPPED_IDS} ids. Call this now and then,
+   * also while the desk is idle.
    */
   public void forgetOld(long time) {
     advanceTime(time);
@@ -261,7 +268,10 @@ public final class Desk {
     drafts.putBack();
   }
 
-  /** Returns whether the next entry takes no more changes, so that the host has no reason to delay proposing it. */
+  /**
+   * Returns whether the next entry takes no more changes, so that the host has no reason to delay
+   * proposing it.
+   */
   public boolean hasFullEntry() {
     return drafts.hasFullEntry();
   }
@@ -381,7 +391,8 @@ public final class Desk {
    *
    * @param token the fencing token of the award that led to this end; 0 for other causes, such as a
    *     deadline
-   * @param then the action to run when the entry is committed, even if the task had already ended in another way
+   * @param then the action to run when the entry is committed, even if the task had already ended
+   *     in another way
    */
   void end(TaskRecord task, long token, End end, AfterCommit then) {
     Draft draft = draft();

@@ -6,10 +6,12 @@ package dev.mesh.protocols.tasks.desk;
  * @param maxOpenBytes the approximate heap limit for open tasks; beyond this limit, the ledger
  *     refuses new tasks
  * @param retentionMillis how long an ended task can be read
- * @param maxEndedBytes the maximum disk space for ended tasks; beyond this limit, the oldest tasks are dropped early
+ * @param maxEndedBytes the maximum disk space for ended tasks; beyond this limit, the oldest tasks
+ *     are dropped early
  * @param minBackoffMillis the pause before the first retry; each failure doubles it
  * @param maxBackoffMillis the longest pause before a retry
- * @param lostAfterMillis how long a peer may be absent before its tasks move to other workers; the tasks move at once if the peer is confirmed failed
+ * @param lostAfterMillis how long a peer may be absent before its tasks move to other workers; the
+ *     tasks move at once if the peer is confirmed failed
  */
 public record DeskSettings(
     long maxOpenBytes,

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The log entries of a leader that are not committed yet. Changes are added to the latest entry (the draft) until that entry is full or is proposed to the log.
+ * The log entries of a leader that are not committed yet. Changes are added to the latest entry
+ * (the draft) until that entry is full or is proposed to the log.
  */
 final class Drafts {
   /** The approximate size at which an entry is full. */
@@ -22,7 +23,10 @@ final class Drafts {
     void run(Verdict verdict);
   }
 
-  /** A log entry that is still growing, with one action for each change. The actions run when the entry is committed. */
+  /**
+   * A log entry that is still growing, with one action for each change. The actions run when the
+   * entry is committed.
+   */
   static final class Draft {
     final LedgerEntry entry;
     private final List<AfterCommit> actions = new ArrayList<>();

@@ -19,7 +19,8 @@ import java.util.function.Predicate;
  * delayed. For a rate limit, a permit becomes free {@link Limit#perMillis} after it was taken.
  *
  * <p>Permits are not in the log. A new leader counts the tasks that workers hold. It does not know
- * which ended tasks started recently, so a rate limit can be exceeded once after a change of leader.
+ * which ended tasks started recently, so a rate limit can be exceeded once after a change of
+ * leader.
  */
 final class LimitedTasks {
   private record Member(String id, Limit limit, long place, long order) {}
@@ -48,7 +49,8 @@ final class LimitedTasks {
   private final Timers returns = new Timers();
 
   /**
-   * @param queueAgain a function that queues a task for a worker, or returns false if the task no longer waits
+   * @param queueAgain a function that queues a task for a worker, or returns false if the task no
+   *     longer waits
    */
   LimitedTasks(Predicate<String> queueAgain) {
     this.queueAgain = queueAgain;
@@ -135,7 +137,10 @@ final class LimitedTasks {
     }
   }
 
-  /** Returns the reason why a task waits here, as a text for users; empty if no limit holds the task back. */
+  /**
+   * Returns the reason why a task waits here, as a text for users; empty if no limit holds the task
+   * back.
+   */
   Optional<String> why(String id) {
     return Optional.ofNullable(members.get(id))
         .map(Member::limit)

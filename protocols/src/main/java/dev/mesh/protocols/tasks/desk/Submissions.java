@@ -68,7 +68,8 @@ final class Submissions {
    * until the new data, such as a child task, is stored. The limit grows by {@code maxOpenBytes}
    * for each such open task; otherwise, a full ledger could deadlock.
    *
-   * @param depth the number of open tasks that need these bytes, directly or through their child tasks
+   * @param depth the number of open tasks that need these bytes, directly or through their child
+   *     tasks
    */
   boolean hasRoom(long bytes, int depth) {
     return state.heapBytes() + submittedBytes + bytes <= maxOpenBytes * (1 + depth);

@@ -243,7 +243,8 @@ final class TaskQueue {
   /**
    * Records in the log that a task is awarded to a worker.
    *
-   * @param then the action to run when the award is committed. Its argument is the task, or empty if the task has ended meanwhile
+   * @param then the action to run when the award is committed. Its argument is the task, or empty
+   *     if the task has ended meanwhile
    */
   void award(String id, WorkerId winner, Consumer<Optional<TaskRecord>> then) {
     awarding.add(id);
@@ -256,7 +257,10 @@ final class TaskQueue {
         });
   }
 
-  /** Takes the next task that a program outside the mesh wants. If the task has a limit, also takes a permit. */
+  /**
+   * Takes the next task that a program outside the mesh wants. If the task has a limit, also takes
+   * a permit.
+   */
   Optional<TaskRecord> take(Wanted wanted) {
     Optional<String> next = next(wanted);
     while (next.isPresent() && !limited.acquire(next.get(), desk.now())) {
@@ -297,7 +301,8 @@ final class TaskQueue {
   }
 
   /**
-   * Returns what a task waits for. Does not check whether a worker is free or whether the task's kind is paused.
+   * Returns what a task waits for. Does not check whether a worker is free or whether the task's
+   * kind is paused.
    */
   private Optional<String> obstacle(TaskRecord task, TaskSpec spec) {
     long earliest = Math.max(task.tries().notBefore(), spec.notBefore());

@@ -25,7 +25,9 @@ final class Timers {
     }
   }
 
-  /** Drops the timers of tasks that are not open, once there are far more timers than open tasks. */
+  /**
+   * Drops the timers of tasks that are not open, once there are far more timers than open tasks.
+   */
   void dropEnded(LedgerState state) {
     if (timers.size() > MIN_SIZE + 2 * state.openTasks().size()) {
       timers.removeIf(timer -> state.openTask(timer.task()).isEmpty());

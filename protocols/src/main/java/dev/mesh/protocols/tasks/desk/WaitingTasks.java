@@ -55,7 +55,10 @@ final class WaitingTasks {
     }
   }
 
-  /** Identifies a line. Tasks that are placed by hash have one line for each worker that owns task ids on the hash ring. */
+  /**
+   * Identifies a line. Tasks that are placed by hash have one line for each worker that owns task
+   * ids on the hash ring.
+   */
   private record LineKey(Requirement requirement, Optional<WorkerAccount> owner) {}
 
   /**
@@ -133,7 +136,8 @@ final class WaitingTasks {
    * Assigns tasks to workers in order, until no worker has room for any waiting task.
    *
    * @param stillWaits returns false for a task that no longer waits for a worker
-   * @param award a function that awards a task to a worker and reserves room at that worker. If the task's limit is reached, the function lets the task wait instead
+   * @param award a function that awards a task to a worker and reserves room at that worker. If the
+   *     task's limit is reached, the function lets the task wait instead
    */
   void assign(Predicate<String> stillWaits, BiConsumer<String, WorkerAccount> award) {
     if (lines.size() > maxLines) {

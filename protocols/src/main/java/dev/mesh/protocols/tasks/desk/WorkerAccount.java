@@ -54,8 +54,8 @@ final class WorkerAccount implements Bidder {
   }
 
   /**
-   * Updates the worker's state from a report. Returns whether the worker's slots, kinds or capabilities have
-   * changed.
+   * Updates the worker's state from a report. Returns whether the worker's slots, kinds or
+   * capabilities have changed.
    */
   boolean update(WorkerReport report, double latestReputation) {
     reputation = latestReputation;
@@ -75,7 +75,8 @@ final class WorkerAccount implements Bidder {
   // ---- awards
 
   /**
-   * Reserves room at the worker for an award. Call {@link #release} when the award is committed or refused.
+   * Reserves room at the worker for an award. Call {@link #release} when the award is committed or
+   * refused.
    */
   void pledge() {
     pledged++;
@@ -143,7 +144,8 @@ final class WorkerAccount implements Bidder {
 
   /**
    * Returns whether many tasks wait at a worker that no longer offers a queue. That happens when
-   * long tasks follow short ones. The waiting tasks should go back to the ledger's queue, where priorities count.
+   * long tasks follow short ones. The waiting tasks should go back to the ledger's queue, where
+   * priorities count.
    */
   boolean isOverbooked() {
     return bid.queue() == 0 && held > 2 * bid.slots();

@@ -32,7 +32,8 @@ final class WorkerAccounts {
   }
 
   /**
-   * Creates a {@link WorkerAccount} for the sender of a report, if the sender is new or has restarted. If the report has no bid (offer to run tasks), asks the sender for its bid first.
+   * Creates a {@link WorkerAccount} for the sender of a report, if the sender is new or has
+   * restarted. If the report has no bid (offer to run tasks), asks the sender for its bid first.
    *
    * @return whether there is a new account
    */

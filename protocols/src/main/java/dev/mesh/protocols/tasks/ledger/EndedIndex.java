@@ -16,7 +16,10 @@ public final class EndedIndex {
   private long[] high = new long[MIN_SLOTS];
   private long[] low = new long[MIN_SLOTS];
 
-  /** The page number in each slot: {@link #UNKNOWN} for a free slot, and negated for a task that did not complete. */
+  /**
+   * The page number in each slot: {@link #UNKNOWN} for a free slot, and negated for a task that did
+   * not complete.
+   */
   private int[] pages = new int[MIN_SLOTS];
 
   private int used;
@@ -50,7 +53,8 @@ public final class EndedIndex {
    * Records the page of a task, in place of an earlier page.
    *
    * @param completed whether the task has completed successfully
-   * @param firstKnown the first page whose ids must stay in the index; entries of earlier pages may be dropped
+   * @param firstKnown the first page whose ids must stay in the index; entries of earlier pages may
+   *     be dropped
    * @return whether the task was in the index
    */
   boolean put(Hash id, int page, boolean completed, int firstKnown) {

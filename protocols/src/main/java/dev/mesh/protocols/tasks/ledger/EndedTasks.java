@@ -200,7 +200,9 @@ public final class EndedTasks {
         .orElse(firstEnd > 0 && lastEnd <= time ? number + 1 : number);
   }
 
-  /** Returns the first page to keep if the kept pages may take at most {@code maxBytes} in total. */
+  /**
+   * Returns the first page to keep if the kept pages may take at most {@code maxBytes} in total.
+   */
   public int firstPageWithin(long maxBytes) {
     long left = keptBytes();
     int first = firstKept;
@@ -212,7 +214,8 @@ public final class EndedTasks {
   }
 
   /**
-   * Goes back from {@code page} over known pages with at most {@code maxTasks} tasks in total, and returns the earliest page reached.
+   * Goes back from {@code page} over known pages with at most {@code maxTasks} tasks in total, and
+   * returns the earliest page reached.
    */
   public int pageBefore(int page, int maxTasks) {
     int first = Math.min(page, number);

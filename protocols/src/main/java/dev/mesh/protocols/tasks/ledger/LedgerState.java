@@ -29,7 +29,8 @@ import java.util.function.UnaryOperator;
  *
  * <ul>
  *   <li>{@link #submit}: one task for each id, and no task before its predecessors;
- *   <li>{@link #award}: every award (assignment of a task to a worker) has a higher fencing token than all earlier ones;
+ *   <li>{@link #award}: every award (assignment of a task to a worker) has a higher fencing token
+ *       than all earlier ones;
  *   <li>{@link #end}: a task ends at most once, and only with the result of its latest award.
  * </ul>
  *
@@ -47,7 +48,8 @@ public final class LedgerState implements LedgerEntry.Changes {
    * @param open open tasks that are new or have changed
    * @param closed ids of stored tasks that are no longer open
    * @param pages ended tasks that are not on disk
-   * @param groups the task groups that have changed, by name; the value is empty for a dropped group
+   * @param groups the task groups that have changed, by name; the value is empty for a dropped
+   *     group
    */
   public record Checkpoint(
       List<TaskRecord> open,
@@ -355,7 +357,8 @@ public final class LedgerState implements LedgerEntry.Changes {
   }
 
   /**
-   * Copies a record. The original record shares its bytes with a log entry that has many tasks. Without the copy, that whole entry would stay in memory as long as this task is open.
+   * Copies a record. The original record shares its bytes with a log entry that has many tasks.
+   * Without the copy, that whole entry would stay in memory as long as this task is open.
    */
   private static TaskRecord copyTo(List<TaskRecord> changed, TaskRecord task) {
     TaskRecord copy = task.copy();

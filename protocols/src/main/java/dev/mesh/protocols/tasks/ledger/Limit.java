@@ -6,8 +6,10 @@ import dev.mesh.protocols.BinaryWriter;
 /**
  * A limit that all tasks with the same key share.
  *
- * @param max how many of these tasks may run at the same time; for a rate limit, how many may start within {@code perMillis}
- * @param perMillis the time window of a rate limit, in milliseconds; 0 if the limit counts running tasks
+ * @param max how many of these tasks may run at the same time; for a rate limit, how many may start
+ *     within {@code perMillis}
+ * @param perMillis the time window of a rate limit, in milliseconds; 0 if the limit counts running
+ *     tasks
  */
 public record Limit(String key, int max, long perMillis) {
   /** Returns whether the limit counts starts. Otherwise it counts running tasks. */

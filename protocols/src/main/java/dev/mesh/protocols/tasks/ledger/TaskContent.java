@@ -34,8 +34,8 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   }
 
   /**
-   * Computes a checksum that leaves out the start time and the deadline. A deadline that was given as a duration differs each
-   * time that the same task is submitted.
+   * Computes a checksum that leaves out the start time and the deadline. A deadline that was given
+   * as a duration differs each time that the same task is submitted.
    */
   private static long digest(Checksum sum, TaskSpec spec, Bytes payload) {
     sum.update(spec.priority());

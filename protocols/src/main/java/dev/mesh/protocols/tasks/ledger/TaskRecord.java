@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The state of a task in the ledger. Immutable. Times are wall clock milliseconds, read by the peer that led the ledger at the time.
+ * The state of a task in the ledger. Immutable. Times are wall clock milliseconds, read by the peer
+ * that led the ledger at the time.
  *
- * @param content the task as it was submitted. The payload is dropped when the task ends, unless the task has failed
+ * @param content the task as it was submitted. The payload is dropped when the task ends, unless
+ *     the task has failed
  * @param order the number of tasks that the ledger accepted before this one. A manual retry counts
  *     as a new submission, here and in {@code submittedAt}
  * @param award the latest assignment to a worker; empty if the task was never assigned

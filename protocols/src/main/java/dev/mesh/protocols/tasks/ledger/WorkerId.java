@@ -10,7 +10,8 @@ import java.util.Optional;
  * has claimed tasks.
  *
  * @param peer the peer, or the name of the program
- * @param incarnation a number that grows with each start of the peer, and with each claim of the program
+ * @param incarnation a number that grows with each start of the peer, and with each claim of the
+ *     program
  * @param session the session under which a program holds its tasks; empty for a peer
  */
 public record WorkerId(PeerId peer, long incarnation, Optional<String> session) {

@@ -4,7 +4,8 @@
  * reach the same state ({@link dev.mesh.protocols.tasks.ledger.LedgerState}). Begin with these two
  * classes.
  *
- * <p>{@link dev.mesh.protocols.tasks.ledger.TaskRecord} is one task in that state. Open tasks are in
- * memory, and {@link dev.mesh.protocols.tasks.ledger.EndedTasks} are on disk. The leader's scheduler ({@code Desk}) proposes the changes, and the state accepts or refuses them.
+ * <p>{@link dev.mesh.protocols.tasks.ledger.TaskRecord} is one task in that state. Open tasks are
+ * in memory, and {@link dev.mesh.protocols.tasks.ledger.EndedTasks} are on disk. The leader's
+ * scheduler ({@code Desk}) proposes the changes, and the state accepts or refuses them.
  */
 package dev.mesh.protocols.tasks.ledger;
