@@ -11,8 +11,8 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Writes the changes that a watch reports as server-sent events. The kind of the change is the
- * event's name, and the revision is the event's id.
+ * Turns the changes from a watch into server-sent events. The kind of the change is the event's
+ * name, and the revision is the event's id.
  */
 final class MemoryEvents {
   private MemoryEvents() {}

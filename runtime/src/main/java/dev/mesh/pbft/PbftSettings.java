@@ -15,8 +15,8 @@ import java.util.Optional;
  * The section {@code mesh.pbft}, and the other settings that pBFT uses.
  *
  * @param name this participant's name in the trust list
- * @param localHost the network interface to use instead of this participant's host in the trust
- *     list
+ * @param localHost the address to listen on; if it is empty, this participant listens on its host
+ *     from the trust list
  */
 public record PbftSettings(
     TrustList list,

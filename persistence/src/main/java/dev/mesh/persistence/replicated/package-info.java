@@ -3,7 +3,7 @@
  * and queries whose data is kept by a majority of peers. Begin with {@link
  * dev.mesh.persistence.replicated.ReplicatedJournal}.
  *
- * <p>The plugins reach the groups through {@link dev.mesh.persistence.ReplicatedLog}. What a group
- * does with their commands is in {@code persistence.machine.journal}.
+ * <p>The plugins reach the groups through {@link dev.mesh.persistence.ReplicatedLog}. The package
+ * {@code persistence.machine.journal} applies the plugins' commands in each group.
  */
 package dev.mesh.persistence.replicated;

@@ -23,8 +23,8 @@ import java.util.Set;
  *   <li>Where the hashes differ, the peers answer each other with the hashes of the level below
  *       ({@link Branches}) until few items are left.
  *   <li>Then one peer lists the versions of its items ({@link Buckets}). The other peer sends the
- *       items that are newer in its own state ({@link Updates}), and asks for the items that are
- *       older or missing there ({@link Request}).
+ *       items for which it has a newer version ({@link Updates}), and requests those that it lacks
+ *       or has in an older version ({@link Request}).
  * </ol>
  */
 final class AntiEntropy {

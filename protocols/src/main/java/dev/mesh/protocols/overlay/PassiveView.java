@@ -18,9 +18,10 @@ import java.util.function.Predicate;
  * is full, a random candidate is dropped, but never one of the {@value #NEAREST} nearest on each
  * side of the ring.
  *
- * <p>A peer that did not answer is removed and marked as unresponsive. Reports that others have
- * seen this peer are ignored, because the reports may be old. The peer can become a candidate again
- * when it sends a message, when it restarts, or after {@link OverlaySettings#maxAge} rounds.
+ * <p>A peer that did not answer is removed and marked as unresponsive. The view ignores other
+ * peers' sightings of such a peer, because the sightings may be old. The peer can become a
+ * candidate again when it sends a message, when it restarts, or after {@link
+ * OverlaySettings#maxAge} rounds.
  */
 final class PassiveView {
   static final int NEAREST = 4;

@@ -13,7 +13,7 @@ final class Experience {
   /** The prior weight of both good and bad events. It makes the score neutral before any event. */
   static final double PRIOR = 1;
 
-  /** The experience of a peer is forgotten when its total weight falls below this value. */
+  /** Observations about a peer are forgotten when their total weight falls below this value. */
   private static final double NEGLIGIBLE = 0.01;
 
   private static final class Counts {
