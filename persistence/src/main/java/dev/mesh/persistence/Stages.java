@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 
-/** Combines completion stages. */
+/** Combines completion stages, and waits for them. */
 public final class Stages {
   private Stages() {}
 

@@ -69,7 +69,10 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
    */
   private static final int TICKS_BETWEEN_QUIET_ROUNDS = 60;
 
-  /** The pause after a round that has changed something, so that others can see the change. */
+  /**
+   * The pause after a round that has changed something, so that others can see the change. Also the
+   * time between ticks while a new mesh has no directory.
+   */
   private static final Duration SHORT_PAUSE = Duration.ofMillis(50);
 
   public sealed interface Command {}
