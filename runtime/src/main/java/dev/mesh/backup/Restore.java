@@ -91,17 +91,16 @@ public final class Restore {
   private static Directory directory(Manifest manifest, PeerId founder) {
     Directory initial = InitialDirectory.directory(List.of(founder), manifest.slicedGroups());
     SortedMap<GroupId, Directory.GroupEntry> groups = new TreeMap<>(initial.groups());
+    Membership alone = Membership.of(List.of(founder));
     for (Manifest.Group group : manifest.groups()) {
-      groups.put(
-          new GroupId(group.number()),
-          new Directory.GroupEntry(group.name(), Membership.of(List.of(founder)), 0));
+      groups.put(new GroupId(group.number()), new Directory.GroupEntry(group.name(), alone, 0));
     }
     if (manifest.groups().stream().noneMatch(it -> it.name().equals(LockService.GROUP))) {
       // Add the lock group so that its fencing tokens can be raised: the old mesh may have
       // granted its first lock after the backup.
       groups.put(
           new GroupId(groups.lastKey().value() + 1),
-          new Directory.GroupEntry(LockService.GROUP, Membership.of(List.of(founder)), 0));
+          new Directory.GroupEntry(LockService.GROUP, alone, 0));
     }
     return new Directory(initial.version(), initial.slicedGroups(), initial.peers(), groups);
   }

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import java.util.Map;
@@ -55,10 +56,9 @@ final class Offer {
   /** Updates the bid. It gets a new number if anything differs. */
   void update(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
     int offered = open ? slots : 0;
+    Map<String, Performance> byKind = Map.copyOf(performance.all());
     LongFunction<StandingBid> numbered =
-        number ->
-            new StandingBid(
-                number, kinds, capabilities, offered, queue(), resources, performance.all());
+        number -> new StandingBid(number, kinds, capabilities, offered, queue(), resources, byKind);
     if (!numbered.apply(bid.number()).equals(bid)) {
       bid = numbered.apply(bid.number() + 1);
     }

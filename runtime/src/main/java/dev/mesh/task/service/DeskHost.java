@@ -28,13 +28,6 @@ import java.util.random.RandomGenerator;
  * loop.
  */
 final class DeskHost implements LeaderService {
-  /**
-   * The shortest time between two proposals while an entry is uncommitted, so that entries batch
-   * more tasks and need fewer syncs. A full entry does not wait.
-   */
-  private static final long ENTRY_EVERY_NANOS = 4_000_000;
-
-  private static final int MAX_UNDER_WAY = 8;
 
   private final TaskNode node;
   private final TaskMachine machine;
@@ -114,10 +107,8 @@ final class DeskHost implements LeaderService {
     if (desk.isEmpty() || proposing) {
       return;
     }
-    int underWay = desk.get().uncommittedEntries();
     long now = System.nanoTime();
-    boolean isDue = now - lastEntryAt >= ENTRY_EVERY_NANOS || desk.get().hasFullEntry();
-    if (underWay == 0 || (underWay < MAX_UNDER_WAY && isDue)) {
+    if (desk.get().isEntryDue(now - lastEntryAt)) {
       desk.get()
           .takeEntry()
           .ifPresent(

@@ -269,11 +269,10 @@ public final class Desk {
   }
 
   /**
-   * Returns whether the next entry takes no more changes, so that the host has no reason to delay
-   * proposing it.
+   * Returns whether the host should take the next entry now, this long after it took the last one.
    */
-  public boolean hasFullEntry() {
-    return drafts.hasFullEntry();
+  public boolean isEntryDue(long sinceLastNanos) {
+    return drafts.isDue(sinceLastNanos);
   }
 
   /** Returns the number of entries in the log that are not committed yet. */

@@ -17,6 +17,14 @@ final class Drafts {
   /** The approximate size at which an entry is full. */
   private static final int MAX_ENTRY_BYTES = 256 * 1024;
 
+  /**
+   * The shortest time between two proposals while an entry is uncommitted, so that entries batch
+   * more tasks and need fewer syncs. A full entry does not wait.
+   */
+  private static final long ENTRY_EVERY_NANOS = 4_000_000;
+
+  private static final int MAX_UNDER_WAY = 8;
+
   /** Runs after a change was committed. */
   @FunctionalInterface
   interface AfterCommit {
@@ -60,8 +68,14 @@ final class Drafts {
     return last;
   }
 
-  boolean hasFullEntry() {
-    return waiting.size() > 1;
+  /**
+   * Returns whether the next entry should go to the log now, or should first collect more changes.
+   */
+  boolean isDue(long sinceLastNanos) {
+    boolean hasFullEntry = waiting.size() > 1;
+    return proposed.isEmpty()
+        || (proposed.size() < MAX_UNDER_WAY
+            && (hasFullEntry || sinceLastNanos >= ENTRY_EVERY_NANOS));
   }
 
   boolean isEmpty() {
