@@ -89,6 +89,17 @@
               <outputDirectory>${project.build.directory}/lib/keys</outputDirectory>
             </configuration>
           </execution>
+          <!-- RocksDB's native code for the usual Linux machines. On other systems, each start unpacks it. -->
+          <execution>
+            <id>lib-native</id>
+            <phase>package</phase>
+            <goals><goal>unpack-dependencies</goal></goals>
+            <configuration>
+              <includeArtifactIds>rocksdbjni</includeArtifactIds>
+              <includes>librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so</includes>
+              <outputDirectory>${project.build.directory}/lib/native</outputDirectory>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

@@ -39,6 +39,11 @@ public final class ReplicatedLogExtension implements Extension {
     return available.minimalCompletionStage();
   }
 
+  /** Returns whether a log has been registered. */
+  public boolean isAvailable() {
+    return available.isDone();
+  }
+
   /** Returns the current log. Do not cache the result, because the log may be replaced. */
   public ReplicatedLog log() {
     return log;

@@ -3,8 +3,8 @@ package dev.mesh.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mesh.cli.client.CliException;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.Terminal;
 import dev.mesh.cli.coordination.DecisionCommand;
 import dev.mesh.cli.coordination.LockCommand;
 import dev.mesh.cli.coordination.LocksCommand;
@@ -107,6 +107,12 @@ public final class Main implements Runnable {
     if (System.getProperty("logback.configurationFile") == null) { // no custom configuration
       DefaultLogging.enable();
     }
+    // No option needs these parts of picocli, which are slow to look for.
+    System.setProperty("picocli.disable.closures", "true");
+    System.setProperty("picocli.converters.excludes", "java.sql.*");
+    if (args.length > 0 && args[0].equals("up")) {
+      Preloading.start();
+    }
     int exitCode =
         execute(
             new PrintWriter(System.out, true, UTF_8),
@@ -137,7 +143,7 @@ public final class Main implements Runnable {
     CommandLine mesh = new CommandLine(new Main());
     commandsFor(args).forEach(mesh::addSubcommand);
     return mesh.setExpandAtFiles(false)
-        .setColorScheme(CommandLine.Help.defaultColorScheme(Console.ansi()))
+        .setColorScheme(CommandLine.Help.defaultColorScheme(Terminal.ansi()))
         .setParameterExceptionHandler(Main::reportWrongUsage)
         .setExecutionExceptionHandler(Main::reportFailure);
   }

@@ -9,6 +9,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.cli.client.Terminal;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import java.time.Instant;
@@ -77,7 +78,7 @@ final class StatusCommand implements Callable<Integer> {
   private void beginReport(Console console) {
     if (watch && !mesh.json()) {
       console.print(
-          (Console.isTerminal(1) ? CLEAR_SCREEN : "\n")
+          (Terminal.isOutput() ? CLEAR_SCREEN : "\n")
               + "time    "
               + Instant.now().truncatedTo(ChronoUnit.SECONDS));
     }

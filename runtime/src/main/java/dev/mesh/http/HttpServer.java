@@ -8,8 +8,10 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.security.PeerKeys;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +70,19 @@ public final class HttpServer {
     this.settings = settings;
     this.system = system;
     this.binding = binding;
+  }
+
+  /**
+   * Checks that a server could listen on its address now.
+   *
+   * @throws UncheckedIOException if the address is taken, or is not an address of this machine
+   */
+  public static void checkAddress(HttpSettings settings) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(settings.host(), settings.port()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(cannotBind(settings, e).getMessage(), e);
+    }
   }
 
   /**
@@ -211,8 +226,8 @@ public final class HttpServer {
                 Map.entry("pekko.actor.default-dispatcher.executor", "thread-pool-executor"),
                 Map.entry("pekko.actor.default-dispatcher.thread-pool-executor.fixed-pool-size", 2),
                 Map.entry("pekko.scheduler.implementation", "dev.mesh.node.TicklessScheduler"),
-                // This system serializes nothing, and the Jackson modules are slow to load.
-                Map.entry("pekko.serialization.jackson.jackson-modules", List.of()),
+                // This system serializes nothing, and the serializers are slow to load.
+                Map.entry("pekko.library-extensions", List.of()),
                 Map.entry("pekko.java-flight-recorder.enabled", "off"),
                 Map.entry("pekko.http.server.server-header", "mesh"),
                 Map.entry("pekko.http.server.max-connections", MAX_CONNECTIONS),

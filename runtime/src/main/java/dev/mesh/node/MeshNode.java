@@ -22,13 +22,10 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.security.Exposure;
 import dev.mesh.security.MutualTls;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadInfo;
-import java.lang.management.ThreadMXBean;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,10 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.BootstrapSetup;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -63,9 +57,6 @@ public final class MeshNode implements AutoCloseable {
   public static final String SYSTEM = "mesh";
 
   private static final Logger LOG = LoggerFactory.getLogger(MeshNode.class);
-
-  /** How long an actor system may take to terminate. Long, because the machine may be busy. */
-  private static final Duration TERMINATION_TIMEOUT = Duration.ofMinutes(1);
 
   /**
    * How long a stop may take. The process must exit within 3 s of a TERM signal, and the JVM's
@@ -150,16 +141,13 @@ public final class MeshNode implements AutoCloseable {
               Peer.selfIn(store.store(), settings),
               new MeshEvents(InstantSource.system()));
       try {
-        node.recorder.start();
-        node.http = HttpServer.start(node.api, httpSettings).toCompletableFuture().join();
-        node.proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
-        node.startSystem();
+        node.startParts(httpSettings);
         return node;
       } catch (RuntimeException e) {
         node.abort();
         throw e;
       }
-    } catch (ConfigException | StoreException e) {
+    } catch (ConfigException | StoreException | UncheckedIOException e) {
       throw new NodeException(e.getMessage(), e);
     } catch (CompletionException e) {
       throw new NodeException(Failures.describe(e), e);
@@ -216,7 +204,17 @@ public final class MeshNode implements AutoCloseable {
     return ended;
   }
 
-  private void startSystem() {
+  /** Starts the HTTP server last, so that the peer recovers and joins while the server loads. */
+  private void startParts(HttpSettings httpSettings) {
+    HttpServer.checkAddress(httpSettings); // a peer that cannot serve must not join
+    recorder.start();
+    proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
+    Mesh started = startSystem();
+    http = HttpServer.start(api, httpSettings).toCompletableFuture().join();
+    watch(started);
+  }
+
+  private Mesh startSystem() {
     Config own = proxy.map(RemotingProxy::innerConfig).orElse(config);
     ActorSystem<Void> system;
     try {
@@ -238,6 +236,10 @@ public final class MeshNode implements AutoCloseable {
     }
     self = started.self();
     mesh = started;
+    return started;
+  }
+
+  private void watch(Mesh started) {
     started.mustBeReplaced().thenAcceptAsync(why -> replaceSystem(started, why), lifecycle);
     started.ready().thenAcceptAsync(milestones::onReady, lifecycle);
     started.failed().thenAcceptAsync(this::fail, lifecycle);
@@ -254,40 +256,21 @@ public final class MeshNode implements AutoCloseable {
     waitReason = "the actor system is being replaced: " + why;
     mesh = null;
     try {
-      terminate(old.system());
+      SystemStop.terminate(old.system());
       startAgain();
-    } catch (TimeoutException | ExecutionException | InterruptedException e) {
-      LOG.error("The threads of this process:\n{}", threads());
-      fail(
-          new NodeException(
-              "the old actor system did not terminate within " + TERMINATION_TIMEOUT, e));
+    } catch (NodeException e) {
+      fail(e);
     }
-  }
-
-  private static String threads() {
-    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    return Arrays.stream(threads.dumpAllThreads(true, true))
-        .map(ThreadInfo::toString)
-        .collect(Collectors.joining());
   }
 
   private void startAgain() {
     if (!stopping.get()) {
       try {
-        startSystem();
+        watch(startSystem());
       } catch (RuntimeException e) {
         fail(e);
       }
     }
-  }
-
-  private static void terminate(ActorSystem<?> system)
-      throws TimeoutException, ExecutionException, InterruptedException {
-    system.terminate();
-    system
-        .getWhenTerminated()
-        .toCompletableFuture()
-        .get(TERMINATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void hasLeft() {
@@ -362,7 +345,7 @@ public final class MeshNode implements AutoCloseable {
       last.system().terminate();
       last.system().getWhenTerminated().toCompletableFuture().join();
     } else if (last != null) {
-      stop(last.system(), answered);
+      SystemStop.shutDown(last.system(), answered);
     }
     answered.toCompletableFuture().join();
     proxy.ifPresent(RemotingProxy::close);
@@ -372,26 +355,6 @@ public final class MeshNode implements AutoCloseable {
 
   private CompletableFuture<?> reportAndRunHook() {
     return recorder.writeLastReport().thenCompose(settings.beforeStop()::run).toCompletableFuture();
-  }
-
-  /**
-   * Shuts the actor system down after the HTTP server has {@code answered} its running requests.
-   */
-  private static void stop(ActorSystem<?> system, CompletionStage<Void> answered) {
-    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-    shutdown.addTask(
-        CoordinatedShutdown.PhaseServiceRequestsDone(),
-        "mesh-http",
-        () -> answered.thenApply(done -> Done.getInstance()));
-    try {
-      shutdown
-          .runAll(CoordinatedShutdown.unknownReason())
-          .toCompletableFuture()
-          .get(TERMINATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException | ExecutionException | InterruptedException e) {
-      LOG.warn(
-          "The actor system did not terminate within {}: {}", TERMINATION_TIMEOUT, e.toString());
-    }
   }
 
   private void leave(Mesh last) {

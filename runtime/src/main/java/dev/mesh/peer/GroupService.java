@@ -208,13 +208,20 @@ final class GroupService {
   private ReplicaBalancer.Environment balancerEnvironment() {
     return new ReplicaBalancer.Environment(
         peer.id(),
-        () -> leadsGroup0() && !replicaHost.isRetiring(),
+        this::mayBalance,
         state::directory,
         this::clusterMembers,
         this::heldMembers,
         admin,
         this::propose,
         () -> System.nanoTime() / 1_000_000);
+  }
+
+  /** Returns whether the balancer may act. A lone peer leads group 0 before its log takes calls. */
+  private boolean mayBalance() {
+    return leadsGroup0()
+        && ReplicatedLogExtension.get(system).isAvailable()
+        && !replicaHost.isRetiring();
   }
 
   private Map<GroupId, Membership> heldMembers() {

@@ -21,8 +21,8 @@ final class NativeLibrary {
   private NativeLibrary() {}
 
   /**
-   * Unpacks the library to {@code folder}, which this process has locked, and loads it. Does
-   * nothing after the first call in a process.
+   * Loads the library from {@code java.library.path}. If the library is not there, unpacks it to
+   * {@code folder}, which this process has locked. Does nothing after the first call in a process.
    *
    * @throws StoreException if the folder cannot be written
    */

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.PrintWriter;
 import picocli.CommandLine;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -16,7 +15,6 @@ public final class Console {
   public static final ObjectMapper MAPPER = new ObjectMapper();
 
   private static final String ERASE_LINE = "\r\u001b[2K";
-  private static final String TERMINALS = System.getProperty("mesh.terminals", "");
 
   private final PrintWriter out;
   private final PrintWriter err;
@@ -31,17 +29,7 @@ public final class Console {
 
   public static Console of(CommandSpec spec) {
     CommandLine command = spec.commandLine();
-    return new Console(command.getOut(), command.getErr(), isTerminal(2));
-  }
-
-  /** Returns whether the launch script found a terminal at this file descriptor. */
-  public static boolean isTerminal(int descriptor) {
-    return TERMINALS.indexOf('0' + descriptor) >= 0;
-  }
-
-  /** Returns whether to use colours: only on a terminal, and not if {@code NO_COLOR} is set. */
-  public static Ansi ansi() {
-    return isTerminal(1) && System.getenv("NO_COLOR") == null ? Ansi.ON : Ansi.OFF;
+    return new Console(command.getOut(), command.getErr(), Terminal.isError());
   }
 
   /** Returns whether standard error is a terminal, so that {@link #status} is visible. */

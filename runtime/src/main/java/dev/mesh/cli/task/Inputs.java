@@ -3,6 +3,7 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.Terminal;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.persistence.Failures;
@@ -52,7 +53,7 @@ final class Inputs implements AutoCloseable {
 
   /** Returns tasks that run the command, one for each line of standard input that is not blank. */
   static Inputs commandForEachLine(List<String> command) {
-    if (Console.isTerminal(0)) {
+    if (Terminal.isInput()) {
       throw CliException.wrongUsage(
           "there is no input: pipe lines in, as in 'ls | mesh run -- CMD {}', or use --each GLOB");
     }
