@@ -26,6 +26,7 @@ import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
+import dev.mesh.task.service.DeferredTasks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,12 +57,17 @@ public final class Mesh implements Extension, LockFactory {
   private final Peer peer;
   private final PeerLifecycle lifecycle;
   private final OpenCalls calls;
+  private final DeferredTasks tasks;
+  private final CompletionStage<Void> serving;
 
   private Mesh(ActorSystem<?> system) {
     this.system = system;
     this.peer = Peer.get(system);
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
+    this.tasks =
+        new DeferredTasks(calls, DeferredTasks.TIMEOUT, () -> peer.state().condition().detail());
+    this.serving = lifecycle.ready().thenAcceptAsync(tasks::forwardTo, system.executionContext());
   }
 
   /**
@@ -90,33 +96,24 @@ public final class Mesh implements Extension, LockFactory {
   /** Completes when this peer is a member of its mesh, has recovered, and answers calls. */
   public CompletionStage<Mesh> ready() {
     return calls.follow(
-        lifecycle
-            .ready()
-            .thenCompose(tasks -> ReplicatedLogExtension.get(system).available())
+        serving
+            .thenCompose(done -> ReplicatedLogExtension.get(system).available())
             .thenApply(available -> this),
         (why, uncertain) -> new IllegalStateException(why + " before it was ready"));
   }
 
   /**
-   * Returns the API for submitting tasks, querying their state, and registering handlers.
-   *
-   * @throws IllegalStateException if this peer is not a member of its mesh yet: wait for {@link
-   *     #ready}
+   * Returns the API for submitting tasks, querying their state, and registering handlers. It can be
+   * used before this peer is {@link #ready}: a call then waits for up to 30 seconds, and fails with
+   * {@code UNAVAILABLE} if the peer is still not ready.
    */
   public Tasks tasks() {
-    return lifecycle
-        .tasks()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "this peer is not ready yet (%s); wait for Mesh.ready()"
-                        .formatted(state().condition().detail())));
+    return tasks;
   }
 
   /**
-   * Returns the schedules, which run tasks at set times.
-   *
-   * @throws IllegalStateException if this peer is not a member of its mesh yet
+   * Returns the schedules, which run tasks at set times. Calls fail until this peer is {@link
+   * #ready}.
    */
   public Schedules schedules() {
     return new Schedules(tasks(), memory(Schedules.NAMESPACE));

@@ -26,7 +26,6 @@ class EmbeddingTest {
   void runsATaskOfTheApplicationsOwnKind() {
     try (MeshOfOne app = MeshOfOne.start(folder, "")) {
       Mesh mesh = app.mesh();
-      mesh.ready().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
       mesh.tasks()
           .handle(
               "add", Sum.class, input -> completedStage(input.payload().a() + input.payload().b()));
