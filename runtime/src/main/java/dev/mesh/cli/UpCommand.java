@@ -34,11 +34,10 @@ class UpCommand implements Callable<Integer> {
     try {
       Doctor doctor = new Doctor(settings);
       doctor.logMachine();
-      MeshNode node = MeshNode.start(settings);
+      MeshNode node = MeshNode.start(settings, doctor::logSeeds);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "mesh-stop"));
       LoggerFactory.getLogger(UpCommand.class)
           .info("This peer serves clients and its live page at {}; Ctrl-C stops it", node.url());
-      node.mesh().ifPresent(mesh -> doctor.logSeeds(mesh.system()));
       onStarted(node);
       node.ended().toCompletableFuture().join();
       return ExitCode.DONE;

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.peer.MeshSettings;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.security.Exposure;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -40,6 +42,7 @@ public final class Doctor {
   private static final String PORT = "pekko.remote.artery.canonical.port";
   private static final int SYNCS = 5;
   private static final double SLOW_SYNC_MILLIS = 50;
+  private static final long SEED_WAIT_MILLIS = 2000;
   private static final int MIB = 1 << 20;
 
   /** The earliest plausible time. A machine without a clock battery may start in 1970. */
@@ -49,12 +52,16 @@ public final class Doctor {
   private final Path folder;
   private final String bindHost;
 
+  /** Whether the data folder had no store when this doctor was created. */
+  private final boolean isNew;
+
   /**
    * @param given the configuration from {@link MeshNode#configuration}
    * @throws com.typesafe.config.ConfigException if a peer would refuse these settings
    */
   public Doctor(Config given) {
     this.folder = MeshSettings.of(given).dataDir().toAbsolutePath();
+    this.isNew = !Files.exists(folder.resolve(Store.FILES));
     this.config = OwnAddress.completed(given);
     String bound = config.getString("pekko.remote.artery.bind.hostname");
     this.bindHost = bound.isEmpty() ? config.getString(HOST) : bound;
@@ -82,25 +89,37 @@ public final class Doctor {
    * ports, because starting the peer reveals any port that is in use.
    */
   public void logMachine() {
-    List<Check> checks = examineMachine();
-    LOG.info(
-        "{}",
-        checks.stream()
-            .filter(it -> it.remedy().isEmpty())
-            .map(Check::found)
-            .collect(Collectors.joining("; ")));
-    warn(checks);
+    log(examineMachine());
   }
 
   /**
-   * Checks the seeds in the background while the peer starts, and logs any problems. Ignores seeds
-   * that do not answer, which is normal during start-up.
+   * Checks the seeds, and logs the findings. A new peer waits a moment for the answers, so that its
+   * log has them before it joins. A peer that is a seed itself does not wait, because the seeds may
+   * be starting together. Ignores seeds that do not answer.
    */
   public void logSeeds(ActorSystem<?> system) {
-    otherSeeds().forEach(seed -> new SeedChecks(system, seed).run().thenAccept(Doctor::warn));
+    CompletionStage<?> logged =
+        Stages.each(
+            otherSeeds(), seed -> new SeedChecks(system, seed).run().thenAccept(Doctor::log));
+    if (isNew && !config.getStringList("mesh.seeds").contains(ownAddress())) {
+      logged
+          .toCompletableFuture()
+          .completeOnTimeout(null, SEED_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+          .exceptionally(silence -> null)
+          .join();
+    }
   }
 
-  private static void warn(List<Check> checks) {
+  /** Logs the good findings in one line, and a warning for each problem. */
+  private static void log(List<Check> checks) {
+    String good =
+        checks.stream()
+            .filter(it -> it.remedy().isEmpty())
+            .map(Check::found)
+            .collect(Collectors.joining("; "));
+    if (!good.isEmpty()) {
+      LOG.info("{}", good);
+    }
     checks.stream().filter(it -> it.remedy().isPresent()).forEach(it -> LOG.warn("{}", it.text()));
   }
 
@@ -207,8 +226,13 @@ public final class Doctor {
   }
 
   private List<String> otherSeeds() {
-    String own = config.getString(HOST) + ":" + config.getInt(PORT);
-    return config.getStringList("mesh.seeds").stream().filter(seed -> !seed.equals(own)).toList();
+    return config.getStringList("mesh.seeds").stream()
+        .filter(seed -> !seed.equals(ownAddress()))
+        .toList();
+  }
+
+  private String ownAddress() {
+    return config.getString(HOST) + ":" + config.getInt(PORT);
   }
 
   /**
@@ -220,8 +244,7 @@ public final class Doctor {
     if (otherSeeds().isEmpty()) {
       return List.of();
     }
-    boolean usesOwnPort =
-        !Files.exists(folder.resolve(Store.FILES)) && canListen(bindHost, config.getInt(PORT));
+    boolean usesOwnPort = isNew && canListen(bindHost, config.getInt(PORT));
     Map<String, Object> outsideCluster =
         Map.of(
             PORT,

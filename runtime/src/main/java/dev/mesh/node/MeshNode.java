@@ -37,6 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -49,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * server live as long as the process. When the cluster has removed the peer, the node replaces the
  * actor system as soon as the peer reaches a majority again. Thread-safe.
  *
- * <p>{@link #start} starts the three parts, {@link #replaceSystem} replaces the actor system, and
- * {@link #shutDown} stops everything in order.
+ * <p>{@link #startParts} starts the three parts, {@link #replaceSystem} replaces the actor system,
+ * and {@link #shutDown} stops everything in order.
  */
 public final class MeshNode implements AutoCloseable {
   /** The name of every node's actor system. It is part of the peers' Pekko addresses. */
@@ -126,6 +127,14 @@ public final class MeshNode implements AutoCloseable {
    * @throws NodeException if the configuration, the data folder or a port cannot be used
    */
   public static MeshNode start(Config given) {
+    return start(given, system -> {});
+  }
+
+  /**
+   * Starts a peer like {@link #start(Config)}, and runs {@code beforeJoining} when the peer can
+   * send messages but has not contacted its seeds yet.
+   */
+  public static MeshNode start(Config given, Consumer<ActorSystem<?>> beforeJoining) {
     try {
       MeshSettings settings = MeshSettings.of(given);
       Config config = OwnAddress.completed(given);
@@ -141,7 +150,7 @@ public final class MeshNode implements AutoCloseable {
               Peer.selfIn(store.store(), settings),
               new MeshEvents(InstantSource.system()));
       try {
-        node.startParts(httpSettings);
+        node.startParts(httpSettings, beforeJoining);
         return node;
       } catch (RuntimeException e) {
         node.abort();
@@ -205,16 +214,16 @@ public final class MeshNode implements AutoCloseable {
   }
 
   /** Starts the HTTP server last, so that the peer recovers and joins while the server loads. */
-  private void startParts(HttpSettings httpSettings) {
+  private void startParts(HttpSettings httpSettings, Consumer<ActorSystem<?>> beforeJoining) {
     HttpServer.checkAddress(httpSettings); // a peer that cannot serve must not join
     recorder.start();
     proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
-    Mesh started = startSystem();
+    Mesh started = startSystem(beforeJoining);
     http = HttpServer.start(api, httpSettings).toCompletableFuture().join();
     watch(started);
   }
 
-  private Mesh startSystem() {
+  private Mesh startSystem(Consumer<ActorSystem<?>> beforeJoining) {
     Config own = proxy.map(RemotingProxy::innerConfig).orElse(config);
     ActorSystem<Void> system;
     try {
@@ -229,6 +238,7 @@ public final class MeshNode implements AutoCloseable {
     Mesh started;
     try {
       StoreExtension.get(system).use(store.store());
+      beforeJoining.accept(system);
       started = Mesh.get(system);
     } catch (RuntimeException e) {
       system.terminate();
@@ -266,7 +276,7 @@ public final class MeshNode implements AutoCloseable {
   private void startAgain() {
     if (!stopping.get()) {
       try {
-        watch(startSystem());
+        watch(startSystem(system -> {}));
       } catch (RuntimeException e) {
         fail(e);
       }

@@ -188,8 +188,10 @@ public final class Bootstrap {
       return "belongs to mesh " + mesh.orElseThrow().id();
     }
     if (promise.isPresent()) {
-      return "waiting for %s to found the mesh with this peer"
-          .formatted(missingPromises(promise.get()));
+      List<PeerId> missing = missingPromises(promise.get());
+      return missing.isEmpty()
+          ? "founding the mesh"
+          : "waiting for %s to found the mesh with this peer".formatted(missing);
     }
     if (expect == 0) {
       return "waiting for a seed that belongs to a mesh";
