@@ -289,7 +289,9 @@ class SecureMeshTest {
         .untilAsserted(
             () -> assertHas("valid only until " + old.expires(), admin.get("/v1/status")));
 
-    command(0, "keys renew second --dir", folder.toString());
+    assertHas(
+        "second.pem\",\"expires\":\"",
+        command(0, "keys renew second --json --dir", folder.toString()));
     KeyFile renewed = KeyFile.read(file);
     assertEquals(renewed.certificate(), presentedTo(old));
 

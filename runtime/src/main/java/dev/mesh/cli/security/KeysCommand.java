@@ -1,5 +1,6 @@
 package dev.mesh.cli.security;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
@@ -17,6 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /** {@code mesh keys}: makes the certificates with which peers prove who they are. */
@@ -26,6 +28,9 @@ import picocli.CommandLine.Spec;
     description = "Make the certificates for 'mesh up --secure', and the keys for pBFT.")
 public final class KeysCommand {
   @Spec private CommandSpec spec;
+
+  @Option(names = "--json", scope = ScopeType.INHERIT, description = "Print a JSON object.")
+  private boolean json;
 
   @Command(
       name = "init",
@@ -37,15 +42,15 @@ public final class KeysCommand {
     KeyFolder folder = options.folder();
     folder.init();
     Path first = folder.issue(KeyFolder.FIRST, hosts, lifetime);
-    Console console = Console.of(spec);
-    console.print(
-        "%s: the key of the CA. Keep it secret; no peer needs it."
-            .formatted(folder.authorityKey()));
-    console.print(
-        "%s: the certificate of the CA. Give it to clients.".formatted(folder.authority()));
-    console.print(
-        "%s: the keys of the first peer. Start it with: mesh up --secure=%s"
-            .formatted(first, first));
+    print(
+        describe(first)
+            .put("authority", folder.authority().toString())
+            .put("authorityKey", folder.authorityKey().toString()),
+        """
+        %s: the key of the CA. Keep it secret; no peer needs it.
+        %s: the certificate of the CA. Give it to clients.
+        %s: the keys of the first peer. Start it with: mesh up --secure=%s"""
+            .formatted(folder.authorityKey(), folder.authority(), first, first));
   }
 
   @Command(
@@ -57,10 +62,10 @@ public final class KeysCommand {
       @Mixin CertificateOptions options)
       throws GeneralSecurityException, IOException {
     Path file = options.folder().issue(name, options.hosts(), options.lifetime());
-    Console.of(spec)
-        .print(
-            "Copy %s to its machine, and start the peer there with: mesh up --secure=%s"
-                .formatted(file, file.getFileName()));
+    print(
+        describe(file),
+        "Copy %s to its machine, and start the peer there with: mesh up --secure=%s"
+            .formatted(file, file.getFileName()));
   }
 
   @Command(
@@ -73,10 +78,10 @@ public final class KeysCommand {
       @Mixin CertificateOptions options)
       throws GeneralSecurityException, IOException {
     Path file = options.folder().renew(name, options.hosts(), options.lifetime());
-    Console.of(spec)
-        .print(
-            "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
-                .formatted(file, KeyFile.read(file).expires()));
+    print(
+        describe(file),
+        "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
+            .formatted(file, KeyFile.read(file).expires()));
   }
 
   @Command(
@@ -101,13 +106,28 @@ public final class KeysCommand {
     try {
       String line = TrustList.line(name, address, SigningKey.in(data).publicKey());
       TrustList.Participant.parse(line);
-      Console.of(spec).print(line);
+      print(Console.MAPPER.createObjectNode().put("line", line), line);
     } catch (IllegalArgumentException e) {
       throw CliException.wrongUsage(
           "'%s %s' is not a name and an address; write them like: a 10.0.0.5:7700"
               .formatted(name, address));
     } catch (StoreException e) {
       throw new CliException(ExitCode.FAILED, e.getMessage());
+    }
+  }
+
+  private static ObjectNode describe(Path keyFile) {
+    return Console.MAPPER
+        .createObjectNode()
+        .put("file", keyFile.toString())
+        .put("expires", KeyFile.read(keyFile).expires().toString());
+  }
+
+  private void print(ObjectNode object, String text) {
+    if (json) {
+      Console.of(spec).print(object);
+    } else {
+      Console.of(spec).print(text);
     }
   }
 }
