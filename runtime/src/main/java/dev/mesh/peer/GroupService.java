@@ -170,6 +170,7 @@ final class GroupService {
     return new OperatorServices(
         operations,
         new HealthCheck(
+            peer.id(),
             OpenCalls.get(system),
             peer.refs(),
             state::directory,

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Asks all peers and replicas for their condition, and finds out what is wrong. Thread-safe. */
@@ -33,6 +34,7 @@ public final class HealthCheck {
    */
   private static final long MAX_LAG = 1000;
 
+  private final PeerId self;
   private final OpenCalls calls;
   private final PeerRefs refs;
   private final Supplier<Directory> directory;
@@ -43,11 +45,13 @@ public final class HealthCheck {
    * @param timeout how long to wait for the answer of a peer
    */
   HealthCheck(
+      PeerId self,
       OpenCalls calls,
       PeerRefs refs,
       Supplier<Directory> directory,
       GroupOperations groups,
       Duration timeout) {
+    this.self = self;
     this.calls = calls;
     this.refs = refs;
     this.directory = directory;
@@ -56,13 +60,15 @@ public final class HealthCheck {
   }
 
   /**
-   * Asks all peers and groups. The stage completes within about the time limit, and does not fail.
+   * Asks this peer, all registered peers and all groups. The stage completes within about the time
+   * limit, and does not fail.
    */
   public CompletionStage<Diagnosis> diagnose() {
     Directory now = directory.get();
     Map<PeerId, PeerCheck> answers = new ConcurrentHashMap<>();
     CompletableFuture<?>[] asked =
-        now.peers().keySet().stream()
+        Stream.concat(Stream.of(self), now.peers().keySet().stream())
+            .distinct()
             .map(
                 peer -> ask(peer).thenAccept(it -> it.ifPresent(known -> answers.put(peer, known))))
             .toArray(CompletableFuture[]::new);

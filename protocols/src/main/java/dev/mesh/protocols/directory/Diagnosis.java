@@ -88,7 +88,8 @@ public record Diagnosis(
   /**
    * Diagnoses a mesh.
    *
-   * @param peerChecks the reports of the peers that have answered
+   * @param peerChecks the reports of the peers that have answered. Only registered peers count
+   *     towards the majority
    * @param groups the reports of all groups
    */
   public static Diagnosis of(
@@ -100,6 +101,7 @@ public record Diagnosis(
             && groups.stream()
                 .anyMatch(it -> it.group().equals(GroupId.META) && it.leader().isPresent());
     List<Finding> problems = new ArrayList<>(peerProblems(directory, answers, hasQuorum));
+    problems.addAll(unregistered(directory, peerChecks.keySet()));
     problems.addAll(groupProblems(directory, answers.keySet(), groups));
     Status statusWithQuorum = problems.isEmpty() ? Status.HEALTHY : Status.DEGRADED;
     return new Diagnosis(
@@ -136,6 +138,18 @@ public record Diagnosis(
               statusProblem(directory, peer, entry.state()).ifPresent(problems::add);
             });
     return problems;
+  }
+
+  private static List<Finding> unregistered(Directory directory, Set<PeerId> answering) {
+    return answering.stream()
+        .filter(peer -> !directory.peers().containsKey(peer))
+        .sorted()
+        .map(
+            peer ->
+                new Finding(
+                    "%s is not registered in the mesh".formatted(peer),
+                    "wait if it is joining; if that takes minutes, read its log"))
+        .toList();
   }
 
   private static Optional<Finding> statusProblem(

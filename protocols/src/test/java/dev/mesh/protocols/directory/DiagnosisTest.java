@@ -133,4 +133,14 @@ class DiagnosisTest {
     assertTrue(problems.contains("mesh drain b --undo"), problems);
     assertTrue(problems.contains("c leaves the mesh and still holds 2 groups"), problems);
   }
+
+  @Test
+  void reportsAPeerThatIsNotRegisteredAndDoesNotCountIt() {
+    checks.put(new PeerId("d"), FINE);
+    assertEquals(Status.DEGRADED, diagnosis().status());
+    assertTrue(text(diagnosis().problems()).contains("d is not registered"));
+    checks.remove(B);
+    checks.remove(C);
+    assertEquals(Status.NO_QUORUM, diagnosis().status());
+  }
 }
