@@ -49,18 +49,22 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
 
   @Override
   public void start() {
+    start(ClassArchive.CLASS_PATH, ClassArchive.OPTIONS);
+  }
+
+  /**
+   * Starts the peer with another build, given as its {@code mesh-runtime} jar beside the folder
+   * {@code lib}.
+   */
+  public void startBuild(Path jar) {
+    start(jar.toString(), List.of());
+  }
+
+  private void start(String classPath, List<String> options) {
     if (jvm != null && jvm.isAlive()) {
       throw new IllegalStateException(name + " is already running as process " + jvm.pid());
     }
-    jvm =
-        ChildJvm.start(
-            name,
-            log,
-            commandPrefix,
-            ClassArchive.CLASS_PATH,
-            ClassArchive.OPTIONS,
-            MAIN,
-            arguments);
+    jvm = ChildJvm.start(name, log, commandPrefix, classPath, options, MAIN, arguments);
   }
 
   /** Returns the command line that a script can use to start {@code mesh}. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.Mesh;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
@@ -15,10 +16,12 @@ import dev.mesh.testkit.PeerProcess;
 import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,11 +36,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restarts all peers one by one, as for an update, while clients use the peers that are running.
+ * With {@code -Dmesh.previous.jar=JAR}, the peers begin with that build, and restart with the
+ * current one.
  */
 @Tag("long")
 class RollingRestartIT {
   private static final Logger LOG = LoggerFactory.getLogger(RollingRestartIT.class);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(15);
+  private static final Optional<Path> PREVIOUS =
+      Optional.ofNullable(System.getProperty("mesh.previous.jar")).map(Path::of);
   private static final int TASKS_AT_ONCE = 5;
 
   /** The pause between two calls of a client. */
@@ -54,8 +61,10 @@ class RollingRestartIT {
 
   @Test
   void losesNothingWhilePeersAreRestartedOneByOne(@TempDir Path folder) {
-    try (TestMesh mesh = TestMesh.of("RollingRestartIT", folder, 3, 3).startAll();
+    try (TestMesh mesh = TestMesh.of("RollingRestartIT", folder, 3, 3);
         MemoryHttp memory = new MemoryHttp("rolling", ANSWER_TIMEOUT)) {
+      mesh.peers().forEach(peer -> PREVIOUS.ifPresentOrElse(peer::startBuild, peer::start));
+      mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
       target = mesh.peer(1);
       CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> write(memory));
       CompletableFuture<Void> tasks = CompletableFuture.runAsync(this::submit);
@@ -74,6 +83,19 @@ class RollingRestartIT {
     }
   }
 
+  /**
+   * Starts a peer with this build. After a previous build, uses this build's jar, because Pekko
+   * refuses a peer with the libraries of the tests in a cluster without them.
+   */
+  private static void startCurrentBuild(PeerProcess peer) {
+    PREVIOUS.ifPresentOrElse(jar -> peer.startBuild(currentJar()), peer::start);
+  }
+
+  private static Path currentJar() {
+    return Path.of(
+        URI.create(Mesh.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+  }
+
   private void restart(PeerProcess peer) {
     await("it is safe to stop " + peer.name())
         .atMost(TestPeer.TIMEOUT)
@@ -84,7 +106,7 @@ class RollingRestartIT {
     long start = System.nanoTime();
     assertEquals(0, peer.stop(), peer.jvm()::logTail);
     long stopped = System.nanoTime();
-    peer.start();
+    startCurrentBuild(peer);
     peer.awaitHealth("ok");
     LOG.info(
         "{} stopped in {} ms and was healthy again after {} ms; the longest write took {} ms, the"
