@@ -14,6 +14,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
+import dev.mesh.peer.HealthCheck;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.protocols.GroupId;
@@ -46,7 +47,12 @@ final class NodeApi implements MeshApi {
   private static final int PERCENT = 100;
   private static final Set<String> STATUS_WITH_REASON = Set.of("suspect", "failed");
 
+  /** How long callers share a diagnosis, which costs a question to every peer and every replica. */
+  private static final Duration MAX_DIAGNOSIS_AGE = Duration.ofMillis(250);
+
   private final MeshNode node;
+  private final SharedReading<Diagnosis> diagnoses =
+      new SharedReading<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
 
   NodeApi(MeshNode node) {
     this.node = node;
@@ -177,13 +183,24 @@ final class NodeApi implements MeshApi {
             mesh ->
                 node.lifecycle()
                     .flatMap(PeerLifecycle::operatorServices)
-                    .map(
-                        services ->
-                            services
-                                .healthCheck()
-                                .diagnose()
-                                .thenApply(PbftOverview.of(mesh)::addTo)
-                                .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups)));
+                    .map(services -> diagnose(mesh, services.healthCheck())));
+  }
+
+  /** Returns a recent diagnosis, or a new one if this peer has noticed a change of the mesh. */
+  private CompletionStage<Diagnosis> diagnose(Mesh mesh, HealthCheck check) {
+    PeerState state = mesh.state();
+    return diagnoses.get(
+        List.of(
+            state.incarnation(),
+            state.condition(),
+            state.directory(),
+            state.health(),
+            state.stoppedIncarnations()),
+        () ->
+            check
+                .diagnose()
+                .thenApply(PbftOverview.of(mesh)::addTo)
+                .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups));
   }
 
   private static Diagnosis withFullGroups(Diagnosis diagnosis, List<MemoryUsage> groups) {
