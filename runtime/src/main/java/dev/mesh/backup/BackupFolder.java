@@ -2,6 +2,7 @@ package dev.mesh.backup;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.pbft.PbftBackup;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.persistence.store.ReadOnlyStore;
@@ -21,7 +22,9 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -31,6 +34,7 @@ import java.util.stream.Stream;
  */
 public record BackupFolder(Path root) {
   private static final String MANIFEST = "backup.json";
+  private static final String PBFT = "pbft.backup";
   private static final String UNFINISHED = ".unfinished-";
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
@@ -41,10 +45,14 @@ public record BackupFolder(Path root) {
     byte[] chunk(StoreFile file, long offset);
   }
 
-  public record Saved(Path path, long copiedBytes, long reusedBytes) {}
+  public record Saved(Path path, int groups, long copiedBytes, long reusedBytes) {}
 
-  /** Downloads and checks a backup. The subfolder appears only when the whole backup is on disk. */
-  public Saved save(Manifest manifest, Download download) throws IOException {
+  /**
+   * Downloads and checks a backup. The subfolder appears only when the whole backup is on disk.
+   *
+   * @param pbft a {@link PbftBackup}, or no bytes
+   */
+  public Saved save(Manifest manifest, Download download, byte[] pbft) throws IOException {
     Path lock = Files.createDirectories(root).resolve(".lock");
     try (FileChannel file =
         FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -53,11 +61,11 @@ public record BackupFolder(Path root) {
             "another backup is writing to %s; wait until it has ended".formatted(root));
       }
       deleteUnfinished();
-      return write(manifest, download);
+      return write(manifest, download, pbft);
     }
   }
 
-  private Saved write(Manifest manifest, Download download) throws IOException {
+  private Saved write(Manifest manifest, Download download, byte[] pbft) throws IOException {
     Path target = root.resolve(NAME.format(Instant.now()));
     Optional<Path> previous = latest();
     Path draft = Files.createTempDirectory(root, UNFINISHED); // only its owner can read it
@@ -72,25 +80,42 @@ public record BackupFolder(Path root) {
           copiedBytes += file.bytes();
         }
       }
-      List<Manifest.Group> exact = new ArrayList<>();
-      forEachGroup(
-          draft,
-          manifest,
-          (it, copy) ->
-              exact.add(new Manifest.Group(it.number(), it.name(), copy.index(), it.peer())));
-      Files.write(
-          draft.resolve(MANIFEST),
-          JsonValues.write(
-                  new Manifest(manifest.id(), manifest.slicedGroups(), exact, manifest.files()))
-              .toArray());
+      Map<String, Long> pbftGroups = writePbft(draft, pbft);
+      writeManifest(draft, manifest, pbftGroups);
       FileTrees.publish(draft, target);
       return new Saved(
           target,
-          copiedBytes,
+          manifest.groups().size() + pbftGroups.size(),
+          copiedBytes + pbft.length,
           manifest.files().stream().mapToLong(StoreFile::bytes).sum() - copiedBytes);
     } finally {
       FileTrees.delete(draft);
     }
+  }
+
+  /** Writes and checks the states of the pBFT groups, and returns their sequence numbers. */
+  private static Map<String, Long> writePbft(Path draft, byte[] pbft) throws IOException {
+    Map<String, Long> sequences = new TreeMap<>();
+    if (pbft.length > 0) {
+      PbftBackup.read(Files.write(draft.resolve(PBFT), pbft))
+          .groups()
+          .forEach(group -> sequences.put(group.name(), group.sequence()));
+    }
+    return sequences;
+  }
+
+  /** Checks the groups, and writes the manifest with the indexes that their copies have. */
+  private static void writeManifest(Path draft, Manifest planned, Map<String, Long> pbftGroups)
+      throws IOException {
+    List<Manifest.Group> exact = new ArrayList<>();
+    forEachGroup(
+        draft,
+        planned,
+        (it, copy) ->
+            exact.add(new Manifest.Group(it.number(), it.name(), copy.index(), it.peer())));
+    Manifest manifest =
+        new Manifest(planned.id(), planned.slicedGroups(), exact, pbftGroups, planned.files());
+    Files.write(draft.resolve(MANIFEST), JsonValues.write(manifest).toArray());
   }
 
   /** Deletes the remains of interrupted backups. */
@@ -134,6 +159,18 @@ public record BackupFolder(Path root) {
           .filter(it -> Files.exists(it.resolve(MANIFEST)))
           .max(Comparator.naturalOrder());
     }
+  }
+
+  /**
+   * Checks the file with a backup's pBFT groups, and returns its path; empty if the backup has no
+   * such groups.
+   */
+  public static Optional<Path> pbftFileOf(Path backup) throws IOException {
+    if (manifestOf(backup).pbftGroups().isEmpty()) {
+      return Optional.empty();
+    }
+    PbftBackup.read(backup.resolve(PBFT));
+    return Optional.of(backup.resolve(PBFT));
   }
 
   static Manifest manifestOf(Path backup) throws IOException {

@@ -70,7 +70,9 @@ public record Backups(
         .thenCompose(
             plan ->
                 createCheckpoints(id, plan)
-                    .thenApply(files -> new Manifest(id, directory.slicedGroups(), plan, files)));
+                    .thenApply(
+                        files ->
+                            new Manifest(id, directory.slicedGroups(), plan, Map.of(), files)));
   }
 
   /**

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -17,8 +18,14 @@ import java.util.zip.CheckedInputStream;
  * @param id the backup's id, which identifies the peers' checkpoints while the backup is under way
  * @param slicedGroups the mesh's {@code mesh.replication.groups}
  * @param groups all groups but group 0, which a restore creates from scratch
+ * @param pbftGroups the sequence number at which each pBFT group was copied, by the group's name
  */
-public record Manifest(String id, int slicedGroups, List<Group> groups, List<StoreFile> files) {
+public record Manifest(
+    String id,
+    int slicedGroups,
+    List<Group> groups,
+    Map<String, Long> pbftGroups,
+    List<StoreFile> files) {
   /** A group at one commit index, and the peer whose checkpoint contains the group. */
   public record Group(int number, String name, long index, String peer) {}
 

@@ -2,6 +2,6 @@
  * Backs up a running mesh, and restores a backup as a new mesh. {@link dev.mesh.backup.Backups}
  * asks a few peers to make checkpoints of their stores, {@link dev.mesh.backup.BackupFolder} keeps
  * the files, and {@link dev.mesh.backup.Restore} turns them into a data folder. Uses the store, the
- * replicated log, and the peer's state.
+ * replicated log, pBFT, and the peer's state.
  */
 package dev.mesh.backup;

@@ -5,6 +5,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
 import java.util.Map;
@@ -17,7 +18,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes below {@code /v1/backups}, which {@code mesh backup} uses: begin a backup, read its
- * files, end it.
+ * files, end it. The states of the pBFT groups are a download of their own.
  */
 final class BackupRoutes extends AllDirectives {
   private final MeshApi mesh;
@@ -29,6 +30,7 @@ final class BackupRoutes extends AllDirectives {
   Route route() {
     return concat(
         pathEnd(() -> post(() -> completeWithFuture(JsonResponses.of(this::begin)))),
+        path("pbft", () -> get(() -> completeWithFuture(JsonResponses.of(this::copyPbft)))),
         path(
             PathMatchers.segment(),
             id ->
@@ -61,7 +63,15 @@ final class BackupRoutes extends AllDirectives {
             new PeerId(query.get("peer")),
             query.get("file"),
             Long.parseLong(query.get("offset")))
-        .thenApply(chunk -> HttpResponse.create().withEntity(chunk.toArray()));
+        .thenApply(BackupRoutes::binary);
+  }
+
+  private CompletionStage<HttpResponse> copyPbft() {
+    return operations().backUpPbft().thenApply(BackupRoutes::binary);
+  }
+
+  private static HttpResponse binary(Bytes bytes) {
+    return HttpResponse.create().withEntity(bytes.toArray());
   }
 
   private Route end(String id) {

@@ -247,6 +247,12 @@ final class NodeApi implements MeshApi {
     return tasks()
         .flatMap(ready -> node.lifecycle())
         .flatMap(PeerLifecycle::operatorServices)
-        .map(NodeOperations::new);
+        .flatMap(
+            services ->
+                node.mesh()
+                    .map(
+                        mesh ->
+                            new NodeOperations(
+                                services, dev.mesh.peer.Peer.get(mesh.system()).pbft())));
   }
 }

@@ -39,6 +39,12 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
 
   record Propose(Bytes command, OpenCalls.Call<Bytes> replyTo) implements Command {}
 
+  /**
+   * Asks for the state of the machine, once the replica has executed the batch with this sequence
+   * number.
+   */
+  record Copy(long sequence, OpenCalls.Call<PbftBackup.Group> replyTo) implements Command {}
+
   private record Received(PeerId from, List<PbftMessage> messages, Runnable onDone)
       implements Command {}
 
@@ -68,6 +74,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private final TimerScheduler<Command> timers;
   private final Duration tick;
   private final ReplicaDisk disk;
+  private final ClientTable.Machine machine;
   private final Optional<Pbft> replica;
   private final PbftClient<OpenCalls.Call<Bytes>> client;
 
@@ -76,6 +83,9 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
    * {@link PbftGroup} limits their number.
    */
   private final Deque<Propose> queued = new ArrayDeque<>();
+
+  /** The copies that wait for the replica to catch up, until their calls time out. */
+  private final List<Copy> copies = new ArrayList<>();
 
   /** The outgoing messages, which are sent as one batch when the actor processes the next FLUSH. */
   private final List<PbftEffect.Send> unsent = new ArrayList<>();
@@ -97,6 +107,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
     this.timers = timers;
     this.tick = service.settings.viewChangeTimeout().dividedBy(Pbft.TIMEOUT_TICKS);
     this.disk = new ReplicaDisk(service.store, group.replicas().groupId());
+    this.machine = machine;
     this.client = new PbftClient<>(group.replicas(), service.keys, service.firstRequestNumber);
     this.replica =
         group.isReplica()
@@ -121,6 +132,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
         .onMessage(Received.class, this::onReceived)
         .onMessage(Persisted.class, this::onPersisted)
         .onMessage(Propose.class, this::onPropose)
+        .onMessage(Copy.class, this::onCopy)
         .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.REPLICA_TICK, this::onReplicaTick)
         .onMessageEquals(Due.CLIENT_TICK, this::onClientTick)
@@ -162,6 +174,22 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
               status.primary().get());
     }
     group.updateStatus(Optional.of(status));
+    return answerCopies();
+  }
+
+  private Behavior<Command> onCopy(Copy copy) {
+    copies.add(copy);
+    return answerCopies();
+  }
+
+  private Behavior<Command> answerCopies() {
+    for (Copy copy : copies) {
+      long executed = replica.orElseThrow().status().own().executed();
+      if (executed >= copy.sequence()) {
+        copy.replyTo().complete(new PbftBackup.Group(group.name(), executed, machine.snapshot()));
+      }
+    }
+    copies.removeIf(copy -> copy.replyTo().isDone());
     return this;
   }
 

@@ -5,6 +5,7 @@ import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogException.Reason;
+import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
@@ -102,6 +103,27 @@ public final class PbftGroup {
     return call.whenComplete((answer, failure) -> room.release(bytes)).minimalCompletionStage();
   }
 
+  /**
+   * Sends a barrier to the group, and copies the local replica's state once the replica has
+   * executed it.
+   */
+  CompletionStage<PbftBackup.Group> copy() {
+    return propose(ClientTable.BARRIER)
+        .thenCompose(answer -> copyAfter(new BinaryReader(answer).i64()));
+  }
+
+  private CompletionStage<PbftBackup.Group> copyAfter(long sequence) {
+    OpenCalls.Call<PbftBackup.Group> call =
+        calls.open(
+            service.settings.callTimeout(),
+            (why, uncertain) ->
+                new ReplicatedLogException(
+                    Reason.UNAVAILABLE,
+                    "%s, because this peer's replica of '%s' lags behind".formatted(why, name)));
+    actor.tell(new PbftActor.Copy(sequence, call));
+    return call;
+  }
+
   private static CompletionStage<Bytes> refuse(Reason reason, String message) {
     return CompletableFuture.failedStage(new ReplicatedLogException(reason, message));
   }
@@ -122,7 +144,6 @@ public final class PbftGroup {
       verifier.check(from, message);
       return message;
     } catch (InvalidMessageException e) {
-
       service.onOffence.accept(
           new Offence(
               Offence.Kind.FORGERY,

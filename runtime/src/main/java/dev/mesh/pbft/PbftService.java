@@ -7,6 +7,7 @@ import dev.mesh.pbft.link.Ed25519;
 import dev.mesh.pbft.link.PbftTransport;
 import dev.mesh.pbft.link.SigningKey;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
@@ -92,7 +93,7 @@ public final class PbftService {
             && now.containsAll(before);
     if (!isCompatible && ReplicaDisk.hasAnyRecord(store)) {
       throw new IllegalArgumentException(
-          "this data folder has votes for the participants %s; keep those and mesh.name, and only add clients or change addresses"
+          "this data folder has votes for the participants %s; keep those, mesh.name and the backup in the list, and only add clients or change addresses"
               .formatted(before));
     }
     stored.putMeta(REPLICAS, replicas.toArray());
@@ -100,11 +101,16 @@ public final class PbftService {
   }
 
   public ReplicaSet replicaSet(String groupName) {
-    return settings.list().group(settings.meshName(), groupName);
+    ReplicaSet group = settings.list().group(settings.meshName(), groupName);
+    return settings.restored().map(backup -> backup.restored(group)).orElse(group);
   }
 
   public Set<PeerId> participants() {
     return settings.list().participants().keySet();
+  }
+
+  public boolean isReplica() {
+    return settings.list().replicas().contains(settings.name());
   }
 
   public Signatures keys() {
@@ -123,6 +129,9 @@ public final class PbftService {
           "the group name '%s' is taken, or is not 1 to 100 letters, digits, '.', '_', '-' or '/'"
               .formatted(name));
     }
+    if (isReplica()) {
+      settings.restored().flatMap(backup -> backup.snapshotOf(name)).ifPresent(machine::restore);
+    }
     return groups.computeIfAbsent(name, any -> new PbftGroup(this, name, machine));
   }
 
@@ -138,5 +147,14 @@ public final class PbftService {
   /** Returns the groups of which this participant holds a replica, ordered by name. */
   public synchronized List<PbftGroup> hostedGroups() {
     return groups.values().stream().filter(PbftGroup::isReplica).toList();
+  }
+
+  /**
+   * Copies the states of the groups of which this participant holds a replica. The copy has every
+   * command that was acknowledged before this call. The stage fails like {@link PbftGroup#propose}.
+   */
+  public CompletionStage<PbftBackup> backUp() {
+    return Stages.each(hostedGroups(), PbftGroup::copy)
+        .thenApplyAsync(PbftBackup::new, system.executionContext());
   }
 }

@@ -14,12 +14,14 @@ import java.util.Optional;
 /**
  * The section {@code mesh.pbft}, and the other settings that pBFT uses.
  *
+ * @param restored the backup that the trust list names
  * @param name this participant's name in the trust list
  * @param localHost the address to listen on; if it is empty, this participant listens on its host
  *     from the trust list
  */
 public record PbftSettings(
     TrustList list,
+    Optional<PbftBackup> restored,
     String meshName,
     PeerId name,
     Optional<String> localHost,
@@ -42,9 +44,14 @@ public record PbftSettings(
     if (root.getString("mesh.pbft.trust-list").isEmpty()) {
       return Optional.empty();
     }
+    TrustList list = mesh.parsed("pbft.trust-list", PbftSettings::read);
     return Optional.of(
         new PbftSettings(
-            mesh.parsed("pbft.trust-list", PbftSettings::read),
+            list,
+            mesh.parsed(
+                "pbft.trust-list",
+                file ->
+                    list.backup().map(Path.of(file)::resolveSibling).map(PbftSettings::readBackup)),
             root.getString("mesh.name"),
             mesh.parsed("peer-name", PeerId::new),
             Optional.of(root.getString("mesh.pbft.bind-host")).filter(host -> !host.isEmpty()),
@@ -59,6 +66,14 @@ public record PbftSettings(
     } catch (IOException e) {
       throw new IllegalArgumentException(
           Failures.describe(e) + "; make the list with 'mesh keys trust'", e);
+    }
+  }
+
+  private static PbftBackup readBackup(Path file) {
+    try {
+      return PbftBackup.read(file);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(Failures.describe(e), e);
     }
   }
 }

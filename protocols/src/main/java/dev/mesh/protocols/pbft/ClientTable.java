@@ -32,6 +32,13 @@ public final class ClientTable implements OrderedService {
     void restore(Bytes snapshot);
   }
 
+  /**
+   * The command that changes nothing. Its answer is the sequence number of its batch, in 8 bytes. A
+   * replica that has executed that batch has every command that was acknowledged before the barrier
+   * was sent.
+   */
+  public static final Bytes BARRIER = Bytes.EMPTY;
+
   private final Machine machine;
 
   /**
@@ -50,7 +57,10 @@ public final class ClientTable implements OrderedService {
     for (Request request : batch.requests()) {
       Reply last = replies.get(request.lane());
       if (last == null || request.number() > last.number()) {
-        Bytes answer = machine.execute(request.lane().client(), request.command());
+        Bytes answer =
+            request.command().equals(BARRIER)
+                ? new BinaryWriter(Long.BYTES).i64(sequence).done()
+                : machine.execute(request.lane().client(), request.command());
         // Stored replies have view 0, because replicas may commit a batch in different views.
         Reply reply = new Reply(0, request.lane(), request.number(), answer);
         replies.put(request.lane(), reply);

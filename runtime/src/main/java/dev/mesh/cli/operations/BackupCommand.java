@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh backup}: copies a running mesh into a folder on this machine. */
@@ -34,12 +35,15 @@ public final class BackupCommand implements Callable<Integer> {
       description = "Target folder. Each backup is written to a new subfolder.")
   private Path folder;
 
+  @Option(
+      names = "--skip-pbft",
+      description = "Leave out the pBFT groups, for example because they do not answer.")
+  private boolean skipsPbft;
+
   @Override
   public Integer call() throws IOException {
     MeshClient client = mesh.client(Duration.ofSeconds(20), Backups.TIMEOUT.multipliedBy(2));
-    if (client.get("/v1/consensus").findValuesAsText("protocol").contains("pbft")) {
-      mesh.console().report("mesh: pBFT groups are not part of a backup");
-    }
+    byte[] pbft = skipsPbft ? new byte[0] : client.read("/v1/backups/pbft").body();
     Manifest manifest =
         Console.MAPPER.treeToValue(client.post("/v1/backups", new byte[0]), Manifest.class);
     String path = "/v1/backups/" + Urls.encode(manifest.id());
@@ -50,11 +54,10 @@ public final class BackupCommand implements Callable<Integer> {
                   .read(
                       path + "?peer=" + file.peer() + "&file=" + file.name() + "&offset=" + offset)
                   .body();
-      print(new BackupFolder(folder).save(manifest, download), manifest.groups().size());
+      print(new BackupFolder(folder).save(manifest, download, pbft));
     } finally {
       end(client, path);
     }
-
     return ExitCode.DONE;
   }
 
@@ -66,19 +69,19 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  private void print(BackupFolder.Saved saved, int groups) {
+  private void print(BackupFolder.Saved saved) {
     mesh.print(
         Console.MAPPER
             .createObjectNode()
             .put("backup", saved.path().toString())
-            .put("groups", groups)
+            .put("groups", saved.groups())
             .put("copiedBytes", saved.copiedBytes())
             .put("reusedBytes", saved.reusedBytes()),
         String.format(
             Locale.ROOT,
             "%s: %d groups; %.1f MiB copied, %.1f MiB reused",
             saved.path(),
-            groups,
+            saved.groups(),
             saved.copiedBytes() / MIB,
             saved.reusedBytes() / MIB));
   }

@@ -1,13 +1,16 @@
 package dev.mesh.cli.operations;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.backup.BackupFolder;
 import dev.mesh.backup.Restore;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.pbft.link.TrustList;
 import dev.mesh.protocols.PeerId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -53,23 +56,32 @@ public final class RestoreCommand implements Callable<Integer> {
                     CliException.wrongUsage(
                         "%s has no backup; name the folder that 'mesh backup' wrote"
                             .formatted(folder)));
-    PeerId founder = Restore.into(data, name, backup);
-    if (json) {
-      Console.of(spec)
-          .print(
-              Console.MAPPER
-                  .createObjectNode()
-                  .put("backup", backup.toString())
-                  .put("peer", founder.value()));
-    } else {
-      Console.of(spec)
-          .print(
-              "Restored %s as peer %s. Start it with 'mesh up --data %s' or as your application, and then let the other peers join it."
-                  .formatted(backup, founder, data));
-    }
-    Console.of(spec)
-        .report(
-            "mesh: versions of the shared memory from after the backup will repeat, and access tokens revoked since then are valid again");
+    Optional<Path> pbft = BackupFolder.pbftFileOf(backup).map(Path::toAbsolutePath);
+    print(backup, Restore.into(data, name, backup), pbft);
     return ExitCode.DONE;
+  }
+
+  private void print(Path backup, PeerId founder, Optional<Path> pbft) {
+    Console console = Console.of(spec);
+    if (json) {
+      ObjectNode object =
+          Console.MAPPER
+              .createObjectNode()
+              .put("backup", backup.toString())
+              .put("peer", founder.value());
+      pbft.ifPresent(file -> object.put("pbft", file.toString()));
+      console.print(object);
+    } else {
+      console.print(
+          "Restored %s as peer %s. Start it with 'mesh up --data %s' or as your application, and then let the other peers join it."
+              .formatted(backup, founder, data));
+    }
+    pbft.ifPresent(
+        file ->
+            console.report(
+                "mesh: the pBFT groups start empty unless the new trust list has the line '%s %s'; each participant needs a copy of that file"
+                    .formatted(TrustList.RESTORE, file)));
+    console.report(
+        "mesh: versions of the shared memory from after the backup will repeat, and access tokens revoked since then are valid again");
   }
 }

@@ -17,6 +17,9 @@ public interface OperationsApi {
 
   void endBackup(String id);
 
+  /** Returns the states of this peer's pBFT groups; no bytes if this peer takes no part in pBFT. */
+  CompletionStage<Bytes> backUpPbft();
+
   /** Asks a peer for the state of a task's handler. */
   CompletionStage<RunningHandler> handlerOf(PeerId peer, String task);
 }

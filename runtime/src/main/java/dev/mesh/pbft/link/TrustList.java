@@ -10,18 +10,26 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The participants of pBFT. The file has a line {@code NAME HOST:PORT KEY} for each replica, and a
  * line {@code NAME client KEY} for each further client. Every replica is also a client.
+ *
+ * @param backup the file in the line {@code restore: FILE}, if there is one; the groups start from
+ *     the states in that file
  */
-public record TrustList(SortedMap<PeerId, Participant> participants) {
+public record TrustList(SortedMap<PeerId, Participant> participants, Optional<String> backup) {
+  /** The beginning of the line that names a backup. */
+  public static final String RESTORE = "restore:";
+
   /** The word that replaces the address in the line of a participant that holds no replica. */
   public static final String CLIENT = "client";
 
@@ -74,13 +82,30 @@ public record TrustList(SortedMap<PeerId, Participant> participants) {
    * @throws IllegalArgumentException if the list is invalid
    */
   public static TrustList parse(String text) {
-    SortedMap<PeerId, Participant> all = new TreeMap<>();
-    Set<Bytes> keys = new HashSet<>();
-    for (String line :
+    Map<Boolean, List<String>> byIsRestore =
         text.lines()
             .map(it -> it.replaceFirst("#.*", "").strip())
             .filter(it -> !it.isEmpty())
-            .toList()) {
+            .collect(Collectors.partitioningBy(it -> it.startsWith(RESTORE)));
+    TrustList list =
+        new TrustList(
+            parseParticipants(byIsRestore.get(false)), parseBackup(byIsRestore.get(true)));
+    ReplicaSet.checkSize(list.replicas().size());
+    return list;
+  }
+
+  private static Optional<String> parseBackup(List<String> lines) {
+    if (lines.size() > 1) {
+      throw new IllegalArgumentException(
+          "the lines %s name several backups; keep one".formatted(lines));
+    }
+    return lines.stream().findFirst().map(line -> line.substring(RESTORE.length()).strip());
+  }
+
+  private static SortedMap<PeerId, Participant> parseParticipants(List<String> lines) {
+    SortedMap<PeerId, Participant> all = new TreeMap<>();
+    Set<Bytes> keys = new HashSet<>();
+    for (String line : lines) {
       Participant next = Participant.parse(line);
       if (all.put(next.name(), next) != null || !keys.add(next.key())) {
         throw new IllegalArgumentException(
@@ -92,9 +117,7 @@ public record TrustList(SortedMap<PeerId, Participant> participants) {
       throw new IllegalArgumentException(
           "%d participants are too many; name up to %d".formatted(all.size(), MAX_PARTICIPANTS));
     }
-    TrustList list = new TrustList(Collections.unmodifiableSortedMap(all));
-    ReplicaSet.checkSize(list.replicas().size());
-    return list;
+    return Collections.unmodifiableSortedMap(all);
   }
 
   public List<PeerId> replicas() {

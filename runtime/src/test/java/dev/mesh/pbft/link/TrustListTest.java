@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.client.Ports;
 import dev.mesh.node.TestNode;
+import dev.mesh.pbft.PbftBackup;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
@@ -51,6 +52,7 @@ class TrustListTest {
     assertRefused("3f + 1 replicas, not 5", lines(0, 1, 2, 3, 4));
     assertRefused("'twin' appears twice", lines(0, 1, 2) + lines(2).replaceFirst("r2", "twin"));
     assertRefused("mesh keys trust", "a b c");
+    assertRefused("several backups", "restore: a\nrestore: b\n" + lines(0, 1, 2, 3));
   }
 
   @Test
@@ -131,7 +133,17 @@ class TrustListTest {
           "may still be applied",
           assertThrows(CompletionException.class, alone.toCompletableFuture()::join));
       assertHas("lacks the votes of [r1, r2, r3]", node.run(1, "status"));
+      node.run(0, "backup --skip-pbft", folder.resolve("backups").toString());
     }
+    assertHas(
+        "other.backup is missing",
+        assertThrows(
+            RuntimeException.class, () -> start(own + lines(1, 2, 3) + "restore: other.backup")));
+    Files.write(folder.resolve("other.backup"), new PbftBackup(List.of()).toBytes().toArray());
+    assertHas(
+        "the backup in the list",
+        assertThrows(
+            RuntimeException.class, () -> start(own + lines(1, 2, 3) + "restore: other.backup")));
     assertHas(
         "only add clients",
         assertThrows(RuntimeException.class, () -> start(own + lines(1, 2, 4))));
