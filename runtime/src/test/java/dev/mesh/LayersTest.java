@@ -21,6 +21,7 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.serialization.JsonValues;
 import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.pattern.Patterns;
 
@@ -135,6 +136,17 @@ class LayersTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.modelcontextprotocol..", "reactor..", "io.micrometer..");
+
+  /**
+   * These factories need the module {@code jdk.random}, which many runtime images of Java 17 lack.
+   */
+  @ArchTest
+  static final ArchRule randomNumbersNeedNoOptionalModule =
+      noClasses()
+          .should()
+          .callMethod(RandomGenerator.class, "getDefault")
+          .orShould()
+          .callMethod(RandomGenerator.class, "of", String.class);
 
   /**
    * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes

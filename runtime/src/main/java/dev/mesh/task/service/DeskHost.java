@@ -18,9 +18,9 @@ import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Hosts the ledger's {@link Desk}, the scheduler of all tasks, while this peer's replica leads:
@@ -34,7 +34,7 @@ final class DeskHost implements LeaderService {
   private final DeskSettings settings;
   private final Supplier<HashPlacement> ring;
   private final Locks sessions;
-  private final RandomSource random = RandomGenerator.getDefault()::nextInt;
+  private final RandomSource random = new SplittableRandom()::nextInt;
   private Optional<Desk> desk = Optional.empty();
   private Log log;
   private long term;
