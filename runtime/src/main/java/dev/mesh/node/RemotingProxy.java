@@ -122,7 +122,7 @@ final class RemotingProxy implements AutoCloseable {
 
   @Override
   public void close() {
-    server.close().awaitUninterruptibly();
+    ConnectionLimiter.closeServer(server);
     thread.shutdownGracefully();
   }
 

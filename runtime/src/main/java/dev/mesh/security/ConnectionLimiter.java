@@ -32,6 +32,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
   static final int MAX_OPEN = 256;
 
+  private static final int CLOSE_TIMEOUT_SECONDS = 5;
+
   /**
    * The maximum number of addresses tracked; beyond this, the least recently seen address is
    * dropped.
@@ -80,6 +82,15 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     return new ServerBootstrap().group(acceptor, workers).handler(new ConnectionLimiter());
   }
 
+  /** Closes a server from {@link #newServer}, and waits until its port is free again. */
+  public static void closeServer(Channel server) {
+    server.close().awaitUninterruptibly();
+    server
+        .eventLoop()
+        .terminationFuture()
+        .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
   @Override
   public void channelRead(ChannelHandlerContext server, Object accepted) {
     Channel connection = (Channel) accepted;
@@ -99,8 +110,9 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the thread
+  @SuppressWarnings("FutureReturnValueIgnored") // closeServer waits for the thread
   public void channelUnregistered(ChannelHandlerContext server) {
-    server.executor().parent().shutdownGracefully();
+    // The port stays open until the thread selects again or ends, so there is no quiet period.
+    server.executor().parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 }

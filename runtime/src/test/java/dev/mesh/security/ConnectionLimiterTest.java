@@ -4,7 +4,16 @@ import static dev.mesh.security.ConnectionLimiter.BURST;
 import static dev.mesh.security.ConnectionLimiter.INTERVAL_NANOS;
 import static dev.mesh.security.ConnectionLimiter.MAX_OPEN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.mesh.cli.client.Ports;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.logging.LoggingHandler;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -29,5 +38,25 @@ class ConnectionLimiterTest {
 
     address.closed();
     assertEquals(1, flood(1_000 * INTERVAL_NANOS));
+  }
+
+  @Test
+  void aClosedServerLeavesItsPortFreeAtOnce() throws InterruptedException {
+    EventLoopGroup workers = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    int port = Ports.free();
+    try {
+      for (int i = 0; i < 20; i++) {
+        ChannelFuture bound =
+            ConnectionLimiter.newServer(workers)
+                .channel(NioServerSocketChannel.class)
+                .childHandler(new LoggingHandler())
+                .bind("127.0.0.1", port)
+                .await();
+        assertNull(bound.cause());
+        ConnectionLimiter.closeServer(bound.channel());
+      }
+    } finally {
+      workers.shutdownGracefully(0, 1, TimeUnit.SECONDS).await();
+    }
   }
 }

@@ -91,6 +91,7 @@ public final class PbftTransport implements AutoCloseable {
   private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
   private final EventLoopGroup threads;
   private final Optional<String> localHost;
+  private volatile Optional<Channel> server = Optional.empty();
 
   /** Opens connections on a separate thread, because the look-up of a host name may block. */
   private final ScheduledExecutorService dialer =
@@ -130,13 +131,13 @@ public final class PbftTransport implements AutoCloseable {
             .channel(NioServerSocketChannel.class)
             .childHandler(pipeline(Optional.empty()))
             .bind(host, address.getPort());
-    all.add(bound.channel());
     if (!bound.awaitUninterruptibly().isSuccess()) {
       close();
       throw new IllegalArgumentException(
           "this replica cannot listen on %s:%d (%s); change its address in the list"
               .formatted(host, address.getPort(), Failures.describe(bound.cause())));
     }
+    server = Optional.of(bound.channel());
   }
 
   private synchronized void dialAfter(int millis, PeerId replica, InetSocketAddress address) {
@@ -250,6 +251,7 @@ public final class PbftTransport implements AutoCloseable {
     synchronized (this) {
       dialer.shutdownNow();
     }
+    server.ifPresent(ConnectionLimiter::closeServer);
     all.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
     threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
