@@ -10,6 +10,7 @@ import dev.mesh.security.PeerKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -73,15 +74,28 @@ public final class HttpServer {
   }
 
   /**
-   * Checks that a server could listen on its address now.
+   * Occupies a server's address, so that no other process takes the address before {@link #start}.
    *
    * @throws UncheckedIOException if the address is taken, or is not an address of this machine
    */
-  public static void checkAddress(HttpSettings settings) {
-    try (ServerSocket socket = new ServerSocket()) {
-      socket.bind(new InetSocketAddress(settings.host(), settings.port()));
+  public static Reservation reserve(HttpSettings settings) {
+    try {
+      return new Reservation(
+          new ServerSocket(settings.port(), 0, InetAddress.getByName(settings.host())));
     } catch (IOException e) {
       throw new UncheckedIOException(cannotBind(settings, e).getMessage(), e);
+    }
+  }
+
+  /** An occupied address. Closing it again has no effect. */
+  public record Reservation(ServerSocket socket) implements AutoCloseable {
+    @Override
+    public void close() {
+      try {
+        socket.close();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
   }
 
@@ -90,13 +104,24 @@ public final class HttpServer {
    * {@link IOException} that names the address, and nothing is left running.
    */
   public static CompletionStage<HttpServer> start(MeshApi mesh, HttpSettings settings) {
+    return start(mesh, settings, () -> {});
+  }
+
+  /**
+   * Starts a server, and runs {@code beforeBind} at the last moment, to close a {@link
+   * Reservation}.
+   */
+  public static CompletionStage<HttpServer> start(
+      MeshApi mesh, HttpSettings settings, Runnable beforeBind) {
     ActorSystem system = ActorSystem.create("mesh-http", config(settings));
     ServerBuilder plain = Http.get(system).newServerAt(settings.host(), settings.port());
+    var handler = handler(new MeshRoutes(mesh, settings, system).route(), system);
+    beforeBind.run();
     return settings
         .keys()
         .map(keys -> plain.enableHttps(ConnectionContext.httpsServer(() -> newEngine(keys))))
         .orElse(plain)
-        .bind(handler(new MeshRoutes(mesh, settings, system).route(), system))
+        .bind(handler)
         .handle(
             (binding, failure) -> {
               if (failure == null) {

@@ -215,12 +215,14 @@ public final class MeshNode implements AutoCloseable {
 
   /** Starts the HTTP server last, so that the peer recovers and joins while the server loads. */
   private void startParts(HttpSettings httpSettings, Consumer<ActorSystem<?>> beforeJoining) {
-    HttpServer.checkAddress(httpSettings); // a peer that cannot serve must not join
-    recorder.start();
-    proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
-    Mesh started = startSystem(beforeJoining);
-    http = HttpServer.start(api, httpSettings).toCompletableFuture().join();
-    watch(started);
+    // A peer that cannot serve clients must not join.
+    try (HttpServer.Reservation address = HttpServer.reserve(httpSettings)) {
+      recorder.start();
+      proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
+      Mesh started = startSystem(beforeJoining);
+      http = HttpServer.start(api, httpSettings, address::close).toCompletableFuture().join();
+      watch(started);
+    }
   }
 
   private Mesh startSystem(Consumer<ActorSystem<?>> beforeJoining) {
