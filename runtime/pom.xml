@@ -89,7 +89,7 @@
               <outputDirectory>${project.build.directory}/lib/keys</outputDirectory>
             </configuration>
           </execution>
-          <!-- RocksDB's native code for the usual Linux machines. On other systems, each start unpacks it. -->
+          <!-- RocksDB's native code for Linux with glibc on x86-64 and arm64. On other systems, each start unpacks it. -->
           <execution>
             <id>lib-native</id>
             <phase>package</phase>

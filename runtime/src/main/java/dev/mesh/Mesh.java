@@ -17,6 +17,7 @@ import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.PeerId;
@@ -27,6 +28,8 @@ import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.service.DeferredTasks;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -38,8 +41,8 @@ import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
  * The mesh as an application uses it: a Pekko extension. {@code Mesh.get(system)} makes the actor
- * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only the first call of {@link
- * #get} blocks, because it opens the peer's store.
+ * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only {@link #backUp} blocks,
+ * and the first call of {@link #get}, which opens the peer's store.
  *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on.
@@ -65,8 +68,7 @@ public final class Mesh implements Extension, LockFactory {
     this.peer = Peer.get(system);
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
-    this.tasks =
-        new DeferredTasks(calls, DeferredTasks.TIMEOUT, () -> peer.state().condition().detail());
+    this.tasks = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
     this.serving = lifecycle.ready().thenAcceptAsync(tasks::forwardTo, system.executionContext());
   }
 
@@ -78,6 +80,13 @@ public final class Mesh implements Extension, LockFactory {
    */
   public static Mesh get(ActorSystem<?> system) {
     return system.registerExtension(ID);
+  }
+
+  private String waitReason() {
+    Throwable failure = lifecycle.failed().getNow(null);
+    return failure == null
+        ? state().condition().detail()
+        : "it has failed: " + Failures.describe(failure);
   }
 
   public ActorSystem<?> system() {
@@ -263,6 +272,17 @@ public final class Mesh implements Extension, LockFactory {
    */
   public MeshEvents events() {
     return peer.events();
+  }
+
+  /**
+   * Backs up the whole mesh like {@code mesh backup}, and returns the new subfolder of {@code
+   * folder}. The backup has the pBFT groups only if this peer is one of their replicas. Blocks.
+   *
+   * @throws dev.mesh.persistence.ReplicatedLogException if a group does not answer
+   * @throws IllegalStateException if this peer is not ready, or has not joined all its pBFT groups
+   */
+  public Path backUp(Path folder) throws IOException, InterruptedException {
+    return peer.backUp(folder);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.mesh;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,10 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.backup.Restore;
 import dev.mesh.peer.MeshSettings;
+import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.Stages;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +42,23 @@ class EmbeddingTest {
               .orTimeout(90, TimeUnit.SECONDS)
               .join();
       assertEquals(5, result.as(Integer.class));
+    }
+  }
+
+  @Test
+  void continuesFromItsOwnBackup() throws IOException, InterruptedException {
+    Path backup;
+    try (MeshOfOne app = MeshOfOne.start(folder.resolve("old"), "")) {
+      Stages.await(app.mesh().tasks().enqueue(Task.of("later").id("kept")));
+      backup =
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .ignoreException(ReplicatedLogException.class)
+              .until(() -> app.mesh().backUp(folder.resolve("backups")), any -> true);
+    }
+    Restore.into(folder.resolve("new"), "peer", backup);
+    try (MeshOfOne app = MeshOfOne.start(folder.resolve("new"), "")) {
+      assertEquals("later", Stages.await(app.mesh().tasks().get("kept")).kind());
     }
   }
 

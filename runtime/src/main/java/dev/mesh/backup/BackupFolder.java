@@ -50,7 +50,7 @@ public record BackupFolder(Path root) {
   /**
    * Downloads and checks a backup. The subfolder appears only when the whole backup is on disk.
    *
-   * @param pbft a {@link PbftBackup}, or no bytes
+   * @param pbft a {@link PbftBackup}; empty for none
    */
   public Saved save(Manifest manifest, Download download, byte[] pbft) throws IOException {
     Path lock = Files.createDirectories(root).resolve(".lock");

@@ -6,6 +6,7 @@ import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogException;
@@ -15,6 +16,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -114,6 +118,28 @@ public record Backups(
             peer ->
                 ask(peer, replyTo -> new CheckpointActor.Create(id, bySource.get(peer), replyTo)))
         .thenApply(done -> done.stream().flatMap(it -> it.files().stream()).toList());
+  }
+
+  /**
+   * Makes a whole backup on this peer's machine, and returns the backup's folder. Blocks.
+   *
+   * @param pbft a {@link dev.mesh.pbft.PbftBackup}; empty for none
+   */
+  public Path saveTo(Path folder, byte[] pbft) throws IOException, InterruptedException {
+    Manifest manifest = Stages.await(begin());
+    try {
+      BackupFolder.Download download =
+          (file, offset) ->
+              read(manifest.id(), new PeerId(file.peer()), file.name(), offset)
+                  .toCompletableFuture()
+                  .join()
+                  .toArray();
+      return new BackupFolder(folder).save(manifest, download, pbft).path();
+    } catch (CompletionException e) {
+      throw new IOException(Failures.describe(e), e);
+    } finally {
+      end(manifest.id());
+    }
   }
 
   /** Reads a chunk of a file. The chunk is empty at the end of the file. */

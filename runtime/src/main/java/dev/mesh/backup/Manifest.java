@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -26,6 +27,10 @@ public record Manifest(
     List<Group> groups,
     Map<String, Long> pbftGroups,
     List<StoreFile> files) {
+  public Manifest {
+    pbftGroups = Objects.requireNonNullElse(pbftGroups, Map.of());
+  }
+
   /** A group at one commit index, and the peer whose checkpoint contains the group. */
   public record Group(int number, String name, long index, String peer) {}
 

@@ -107,7 +107,7 @@ public final class Main implements Runnable {
     if (System.getProperty("logback.configurationFile") == null) { // no custom configuration
       DefaultLogging.enable();
     }
-    // No option needs these parts of picocli, which are slow to look for.
+    // Turns off picocli's support for Groovy and java.sql, which is unused and slows the start.
     System.setProperty("picocli.disable.closures", "true");
     System.setProperty("picocli.converters.excludes", "java.sql.*");
     if (args.length > 0 && args[0].equals("up")) {

@@ -27,7 +27,7 @@ final class Preloading {
       Json.bytes(JsonNodeFactory.instance.objectNode());
       SSLContext.getDefault().createSSLEngine(); // Pekko HTTP does this even without TLS
     } catch (ConfigException | NoSuchAlgorithmException e) {
-      // the peer meets the same failure, and reports it
+      // the peer hits the same error later, and reports it
     }
   }
 }

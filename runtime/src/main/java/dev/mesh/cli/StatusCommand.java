@@ -78,7 +78,7 @@ final class StatusCommand implements Callable<Integer> {
   private void beginReport(Console console) {
     if (watch && !mesh.json()) {
       console.print(
-          (Terminal.isOutput() ? CLEAR_SCREEN : "\n")
+          (Terminal.isStdout() ? CLEAR_SCREEN : "\n")
               + "time    "
               + Instant.now().truncatedTo(ChronoUnit.SECONDS));
     }

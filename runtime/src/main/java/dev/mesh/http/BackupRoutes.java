@@ -8,6 +8,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -18,7 +19,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes below {@code /v1/backups}, which {@code mesh backup} uses: begin a backup, read its
- * files, end it. The states of the pBFT groups are a download of their own.
+ * files, end it. The pBFT snapshots are a separate download.
  */
 final class BackupRoutes extends AllDirectives {
   private final MeshApi mesh;
@@ -30,7 +31,15 @@ final class BackupRoutes extends AllDirectives {
   Route route() {
     return concat(
         pathEnd(() -> post(() -> completeWithFuture(JsonResponses.of(this::begin)))),
-        path("pbft", () -> get(() -> completeWithFuture(JsonResponses.of(this::copyPbft)))),
+        path(
+            "pbft",
+            () ->
+                get(
+                    () ->
+                        parameterList(
+                            "group",
+                            groups ->
+                                completeWithFuture(JsonResponses.of(() -> backUpPbft(groups)))))),
         path(
             PathMatchers.segment(),
             id ->
@@ -66,8 +75,8 @@ final class BackupRoutes extends AllDirectives {
         .thenApply(BackupRoutes::binary);
   }
 
-  private CompletionStage<HttpResponse> copyPbft() {
-    return operations().backUpPbft().thenApply(BackupRoutes::binary);
+  private CompletionStage<HttpResponse> backUpPbft(List<String> groups) {
+    return operations().backUpPbft(Set.copyOf(groups)).thenApply(BackupRoutes::binary);
   }
 
   private static HttpResponse binary(Bytes bytes) {

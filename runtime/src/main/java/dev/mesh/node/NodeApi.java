@@ -47,12 +47,12 @@ final class NodeApi implements MeshApi {
   private static final int PERCENT = 100;
   private static final Set<String> STATUS_WITH_REASON = Set.of("suspect", "failed");
 
-  /** How long callers share a diagnosis, which costs a question to every peer and every replica. */
+  /** How long a diagnosis is cached. Each diagnosis queries every peer and replica. */
   private static final Duration MAX_DIAGNOSIS_AGE = Duration.ofMillis(250);
 
   private final MeshNode node;
-  private final SharedReading<Diagnosis> diagnoses =
-      new SharedReading<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
+  private final CachedRead<Diagnosis> diagnoses =
+      new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
 
   NodeApi(MeshNode node) {
     this.node = node;

@@ -3,18 +3,24 @@ package dev.mesh.node;
 import dev.mesh.backup.Manifest;
 import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
+import dev.mesh.pbft.PbftBackup;
 import dev.mesh.pbft.PbftService;
 import dev.mesh.peer.OperatorServices;
+import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.RunningHandler;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Answers the HTTP server's requests about backups and running handlers. */
 record NodeOperations(OperatorServices services, Optional<PbftService> pbft)
     implements OperationsApi {
+  private static final String PBFT_REMEDY =
+      "; ask another replica, or choose the groups with --pbft";
+
   @Override
   public CompletionStage<Manifest> beginBackup() {
     return translated(services.backups().begin());
@@ -31,25 +37,25 @@ record NodeOperations(OperatorServices services, Optional<PbftService> pbft)
   }
 
   @Override
-  public CompletionStage<Bytes> backUpPbft() {
-    if (pbft.isEmpty()) {
+  public CompletionStage<Bytes> backUpPbft(Set<String> groups) {
+    if (pbft.isEmpty() && groups.isEmpty()) {
       return CompletableFuture.completedStage(Bytes.EMPTY);
-    } else if (!pbft.get().isReplica()) {
-      throw new Problem(
-          409, "conflict", "this peer holds no pBFT replica; ask a replica, or add --skip-pbft");
     }
-    return pbft.get()
-        .backUp()
-        .handle(
-            (backup, failure) -> {
-              if (failure != null) {
+    try {
+      return pbft.orElseThrow(() -> new IllegalStateException("this peer takes no part in pBFT"))
+          .backUp(groups)
+          .thenApply(PbftBackup::toBytes)
+          .exceptionally(
+              failure -> {
                 throw new Problem(
                     503,
                     "unavailable",
-                    "a pBFT group does not answer; check 'mesh status', or add --skip-pbft");
-              }
-              return backup.toBytes();
-            });
+                    "a pBFT group cannot be backed up (%s)".formatted(Failures.describe(failure))
+                        + PBFT_REMEDY);
+              });
+    } catch (IllegalStateException e) {
+      throw new Problem(409, "conflict", e.getMessage() + PBFT_REMEDY);
+    }
   }
 
   @Override

@@ -40,10 +40,10 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   record Propose(Bytes command, OpenCalls.Call<Bytes> replyTo) implements Command {}
 
   /**
-   * Asks for the state of the machine, once the replica has executed the batch with this sequence
+   * Asks for a snapshot of the machine, once the replica has executed the batch with this sequence
    * number.
    */
-  record Copy(long sequence, OpenCalls.Call<PbftBackup.Group> replyTo) implements Command {}
+  record TakeSnapshot(long sequence, OpenCalls.Call<PbftBackup.Group> replyTo) implements Command {}
 
   private record Received(PeerId from, List<PbftMessage> messages, Runnable onDone)
       implements Command {}
@@ -84,8 +84,10 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
    */
   private final Deque<Propose> queued = new ArrayDeque<>();
 
-  /** The copies that wait for the replica to catch up, until their calls time out. */
-  private final List<Copy> copies = new ArrayList<>();
+  /**
+   * The requests for snapshots that wait for the replica to catch up, until their calls time out.
+   */
+  private final List<TakeSnapshot> wantedSnapshots = new ArrayList<>();
 
   /** The outgoing messages, which are sent as one batch when the actor processes the next FLUSH. */
   private final List<PbftEffect.Send> unsent = new ArrayList<>();
@@ -132,7 +134,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
         .onMessage(Received.class, this::onReceived)
         .onMessage(Persisted.class, this::onPersisted)
         .onMessage(Propose.class, this::onPropose)
-        .onMessage(Copy.class, this::onCopy)
+        .onMessage(TakeSnapshot.class, this::onTakeSnapshot)
         .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.REPLICA_TICK, this::onReplicaTick)
         .onMessageEquals(Due.CLIENT_TICK, this::onClientTick)
@@ -174,22 +176,22 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
               status.primary().get());
     }
     group.updateStatus(Optional.of(status));
-    return answerCopies();
+    return takeSnapshots();
   }
 
-  private Behavior<Command> onCopy(Copy copy) {
-    copies.add(copy);
-    return answerCopies();
+  private Behavior<Command> onTakeSnapshot(TakeSnapshot wanted) {
+    wantedSnapshots.add(wanted);
+    return takeSnapshots();
   }
 
-  private Behavior<Command> answerCopies() {
-    for (Copy copy : copies) {
+  private Behavior<Command> takeSnapshots() {
+    for (TakeSnapshot wanted : wantedSnapshots) {
       long executed = replica.orElseThrow().status().own().executed();
-      if (executed >= copy.sequence()) {
-        copy.replyTo().complete(new PbftBackup.Group(group.name(), executed, machine.snapshot()));
+      if (executed >= wanted.sequence()) {
+        wanted.replyTo().complete(new PbftBackup.Group(group.name(), executed, machine.snapshot()));
       }
     }
-    copies.removeIf(copy -> copy.replyTo().isDone());
+    wantedSnapshots.removeIf(wanted -> wanted.replyTo().isDone());
     return this;
   }
 

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The states of pBFT groups, as one replica had them. New groups start from these states if their
+ * Snapshots of pBFT groups, taken at one replica. New groups start from these snapshots if their
  * trust list names the backup. The binary form begins with a digest of the rest.
+ *
+ * @param replicas the names of the replicas, to which the snapshots may refer
  */
-public record PbftBackup(List<Group> groups) {
+public record PbftBackup(List<String> replicas, List<Group> groups) {
   private static final int VERSION = 1;
 
   /** The snapshot of a group's machine after the batch with this sequence number. */
@@ -30,6 +32,7 @@ public record PbftBackup(List<Group> groups) {
   }
 
   public PbftBackup {
+    replicas = List.copyOf(replicas);
     groups = List.copyOf(groups);
   }
 
@@ -38,17 +41,18 @@ public record PbftBackup(List<Group> groups) {
   }
 
   /**
-   * Returns the replica set of a group that starts from this backup. Its id depends on the backup,
-   * so replicas that start from different states never form a group.
+   * Returns the replica set of a group that starts from this backup. The group id depends on the
+   * backup, so replicas that start from different states never form a group.
    */
-  ReplicaSet restored(ReplicaSet group) {
+  ReplicaSet replicaSetFor(ReplicaSet group) {
     return new ReplicaSet(
         Digests.of(new BinaryWriter(1024).append(group.groupId()).append(toBytes()).done()),
         group.replicas());
   }
 
   public Bytes toBytes() {
-    Bytes content = new BinaryWriter(1024).u8(VERSION).list(groups, Group::writeTo).done();
+    Bytes content =
+        new BinaryWriter(1024).u8(VERSION).texts(replicas).list(groups, Group::writeTo).done();
     return new BinaryWriter(Digests.BYTES + content.length())
         .append(Digests.of(content))
         .append(content)
@@ -63,7 +67,8 @@ public record PbftBackup(List<Group> groups) {
   public static PbftBackup read(Path file) throws IOException {
     Bytes bytes = Files.exists(file) ? Bytes.wrap(Files.readAllBytes(file)) : Bytes.EMPTY;
     if (!isIntact(bytes)) {
-      throw new IOException("%s is missing or damaged; make or use another backup".formatted(file));
+      throw new IOException(
+          "%s is missing or damaged; replace it with an intact copy".formatted(file));
     }
     BinaryReader in = new BinaryReader(content(bytes));
     int version = in.u8();
@@ -71,7 +76,7 @@ public record PbftBackup(List<Group> groups) {
       throw new IOException(
           "%s has the format %d; use the build that wrote it".formatted(file, version));
     }
-    return new PbftBackup(in.list(Group::readFrom));
+    return new PbftBackup(in.texts(), in.list(Group::readFrom));
   }
 
   private static boolean isIntact(Bytes bytes) {

@@ -104,23 +104,24 @@ public final class PbftGroup {
   }
 
   /**
-   * Sends a barrier to the group, and copies the local replica's state once the replica has
-   * executed it.
+   * Sends a barrier to the group, and takes a snapshot once the local replica has executed the
+   * barrier.
    */
-  CompletionStage<PbftBackup.Group> copy() {
+  CompletionStage<PbftBackup.Group> snapshot() {
     return propose(ClientTable.BARRIER)
-        .thenCompose(answer -> copyAfter(new BinaryReader(answer).i64()));
+        .thenCompose(answer -> snapshotAfter(new BinaryReader(answer).i64()));
   }
 
-  private CompletionStage<PbftBackup.Group> copyAfter(long sequence) {
+  private CompletionStage<PbftBackup.Group> snapshotAfter(long sequence) {
     OpenCalls.Call<PbftBackup.Group> call =
         calls.open(
             service.settings.callTimeout(),
             (why, uncertain) ->
                 new ReplicatedLogException(
                     Reason.UNAVAILABLE,
-                    "%s, because this peer's replica of '%s' lags behind".formatted(why, name)));
-    actor.tell(new PbftActor.Copy(sequence, call));
+                    "this peer's replica of '%s' has not reached sequence number %d (%s)"
+                        .formatted(name, sequence, why)));
+    actor.tell(new PbftActor.TakeSnapshot(sequence, call));
     return call;
   }
 

@@ -48,6 +48,13 @@ public final class PbftService {
   final boolean hasLostDisk;
   final long firstRequestNumber;
   final Consumer<Offence> onOffence;
+
+  /**
+   * The ids of the groups that had a state when this peer started, and that have not been joined
+   * since.
+   */
+  private final Set<Bytes> unjoined;
+
   private final Map<String, PbftGroup> groups = new TreeMap<>();
 
   /**
@@ -68,10 +75,16 @@ public final class PbftService {
     this.store = store;
     this.firstRequestNumber = incarnation << NUMBER_BITS;
     this.onOffence = onOffence;
+    this.unjoined = ReplicaDisk.groupIds(store);
+    settings
+        .restored()
+        .ifPresent(
+            backup -> backup.groups().forEach(it -> unjoined.add(replicaSet(it.name()).groupId())));
     SigningKey key = SigningKey.of(store);
     this.hasLostDisk = !key.wasMadeWith(store);
     try {
       this.keys = new Ed25519(settings.list(), settings.name(), key);
+      checkAgainstBackup();
       checkAgainstFormerList();
       this.transport =
           new PbftTransport(settings.list(), key, settings.meshName(), settings.localHost());
@@ -79,6 +92,18 @@ public final class PbftService {
       throw new ConfigException.Generic("mesh.pbft.trust-list: " + e.getMessage(), e);
     }
     system.classicSystem().registerOnTermination(transport::close);
+  }
+
+  private void checkAgainstBackup() {
+    List<String> former = settings.restored().map(PbftBackup::replicas).orElse(replicaNames());
+    if (!former.equals(replicaNames())) {
+      throw new IllegalArgumentException(
+          "the backup has the replicas %s; give the new replicas these names".formatted(former));
+    }
+  }
+
+  private List<String> replicaNames() {
+    return settings.list().replicas().stream().map(PeerId::value).toList();
   }
 
   /** Refuses a changed trust list if the change would invalidate the stored votes and requests. */
@@ -91,9 +116,9 @@ public final class PbftService {
     boolean isCompatible =
         stored.meta(REPLICAS).map(Bytes::wrap).orElse(replicas).equals(replicas)
             && now.containsAll(before);
-    if (!isCompatible && ReplicaDisk.hasAnyRecord(store)) {
+    if (!isCompatible && !ReplicaDisk.groupIds(store).isEmpty()) {
       throw new IllegalArgumentException(
-          "this data folder has votes for the participants %s; keep those, mesh.name and the backup in the list, and only add clients or change addresses"
+          "this data folder has votes for the participants %s; keep those, mesh.name and the 'restore:' line. You can only add clients or change addresses"
               .formatted(before));
     }
     stored.putMeta(REPLICAS, replicas.toArray());
@@ -102,7 +127,7 @@ public final class PbftService {
 
   public ReplicaSet replicaSet(String groupName) {
     ReplicaSet group = settings.list().group(settings.meshName(), groupName);
-    return settings.restored().map(backup -> backup.restored(group)).orElse(group);
+    return settings.restored().map(backup -> backup.replicaSetFor(group)).orElse(group);
   }
 
   public Set<PeerId> participants() {
@@ -132,6 +157,7 @@ public final class PbftService {
     if (isReplica()) {
       settings.restored().flatMap(backup -> backup.snapshotOf(name)).ifPresent(machine::restore);
     }
+    unjoined.remove(replicaSet(name).groupId());
     return groups.computeIfAbsent(name, any -> new PbftGroup(this, name, machine));
   }
 
@@ -150,11 +176,28 @@ public final class PbftService {
   }
 
   /**
-   * Copies the states of the groups of which this participant holds a replica. The copy has every
-   * command that was acknowledged before this call. The stage fails like {@link PbftGroup#propose}.
+   * Takes snapshots of this participant's replicas. The snapshots contain every command that was
+   * acknowledged before this call. The stage fails like {@link PbftGroup#propose}.
+   *
+   * @param names the groups to back up; empty for all
+   * @throws IllegalStateException if no replica of a wanted group runs here
    */
-  public CompletionStage<PbftBackup> backUp() {
-    return Stages.each(hostedGroups(), PbftGroup::copy)
-        .thenApplyAsync(PbftBackup::new, system.executionContext());
+  public synchronized CompletionStage<PbftBackup> backUp(Set<String> names) {
+    if (!isReplica()) {
+      throw new IllegalStateException("this peer holds no pBFT replica");
+    } else if (!groups.keySet().containsAll(names)) {
+      throw new IllegalStateException(
+          "this peer runs the pBFT groups %s, not all of %s".formatted(groups.keySet(), names));
+    } else if (names.isEmpty() && !unjoined.isEmpty()) {
+      throw new IllegalStateException(
+          "this peer runs the pBFT groups %s, but has data of %d more that its application has not joined"
+              .formatted(groups.keySet(), unjoined.size()));
+    }
+    List<PbftGroup> wanted =
+        groups.values().stream()
+            .filter(it -> names.isEmpty() || names.contains(it.name()))
+            .toList();
+    return Stages.each(wanted, PbftGroup::snapshot)
+        .thenApplyAsync(all -> new PbftBackup(replicaNames(), all), system.executionContext());
   }
 }

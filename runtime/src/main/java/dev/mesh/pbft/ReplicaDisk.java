@@ -8,9 +8,12 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.pbft.DiskRecord;
+import dev.mesh.protocols.pbft.message.Digests;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The {@link DiskRecord}s of one replica in the peer's store. A record's key consists of the
@@ -27,8 +30,18 @@ record ReplicaDisk(Store store, Bytes groupId) {
    */
   private static final long END = -1;
 
-  static boolean hasAnyRecord(Store store) {
-    return store.firstKey(Keyspace.META, PREFIX.toArray(), AFTER_PREFIX.toArray()) != null;
+  /** Returns the ids of all groups that have records. */
+  static Set<Bytes> groupIds(Store store) {
+    Set<Bytes> ids = new HashSet<>();
+    byte[] key = store.firstKey(Keyspace.META, PREFIX.toArray(), AFTER_PREFIX.toArray());
+    while (key != null) {
+      Bytes id = Bytes.wrap(key, PREFIX.length(), Digests.BYTES);
+      ids.add(id);
+      key =
+          store.firstKey(
+              Keyspace.META, new ReplicaDisk(store, id).firstKey(END), AFTER_PREFIX.toArray());
+    }
+    return ids;
   }
 
   List<DiskRecord> read() {

@@ -209,7 +209,7 @@ final class GroupService {
   private ReplicaBalancer.Environment balancerEnvironment() {
     return new ReplicaBalancer.Environment(
         peer.id(),
-        this::mayBalance,
+        this::canBalance,
         state::directory,
         this::clusterMembers,
         this::heldMembers,
@@ -218,8 +218,11 @@ final class GroupService {
         () -> System.nanoTime() / 1_000_000);
   }
 
-  /** Returns whether the balancer may act. A lone peer leads group 0 before its log takes calls. */
-  private boolean mayBalance() {
+  /**
+   * Returns whether the balancer may act. A lone peer becomes the leader of group 0 before its
+   * replicated log is registered, so the balancer waits for the log.
+   */
+  private boolean canBalance() {
     return leadsGroup0()
         && ReplicatedLogExtension.get(system).isAvailable()
         && !replicaHost.isRetiring();

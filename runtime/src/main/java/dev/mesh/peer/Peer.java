@@ -14,14 +14,19 @@ import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.SessionedLog;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreExtension;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.statemachine.inmemory.ReplicatedGroups;
 import dev.mesh.statemachine.inmemory.ServiceGroup;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -215,6 +220,21 @@ public final class Peer implements Extension {
 
   public ReplicatedGroups replicatedGroups() {
     return replicatedGroups;
+  }
+
+  /** Backs up the mesh into a new subfolder, and returns the subfolder. Blocks. */
+  public Path backUp(Path folder) throws IOException, InterruptedException {
+    OperatorServices services =
+        lifecycle
+            .operatorServices()
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "this peer belongs to no mesh yet; wait for Mesh.ready()"));
+    Optional<PbftService> replica = pbft.filter(PbftService::isReplica);
+    Bytes snapshots =
+        replica.isPresent() ? Stages.await(replica.get().backUp(Set.of())).toBytes() : Bytes.EMPTY;
+    return services.backups().saveTo(folder, snapshots.toArray());
   }
 
   /**

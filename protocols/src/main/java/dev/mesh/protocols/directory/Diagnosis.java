@@ -148,7 +148,7 @@ public record Diagnosis(
             peer ->
                 new Finding(
                     "%s is not registered in the mesh".formatted(peer),
-                    "wait if it is joining; if that takes minutes, read its log"))
+                    "wait while the peer joins; after a few minutes, read the peer's log"))
         .toList();
   }
 

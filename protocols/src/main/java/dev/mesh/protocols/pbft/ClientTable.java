@@ -33,9 +33,9 @@ public final class ClientTable implements OrderedService {
   }
 
   /**
-   * The command that changes nothing. Its answer is the sequence number of its batch, in 8 bytes. A
-   * replica that has executed that batch has every command that was acknowledged before the barrier
-   * was sent.
+   * A command that changes nothing, and whose answer is its batch's sequence number (8 bytes). A
+   * replica that has executed this batch has executed every command that was acknowledged before
+   * the barrier was sent.
    */
   public static final Bytes BARRIER = Bytes.EMPTY;
 

@@ -29,7 +29,7 @@ public final class Console {
 
   public static Console of(CommandSpec spec) {
     CommandLine command = spec.commandLine();
-    return new Console(command.getOut(), command.getErr(), Terminal.isError());
+    return new Console(command.getOut(), command.getErr(), Terminal.isStderr());
   }
 
   /** Returns whether standard error is a terminal, so that {@link #status} is visible. */

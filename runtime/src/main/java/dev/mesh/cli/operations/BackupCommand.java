@@ -12,8 +12,11 @@ import dev.mesh.client.Urls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,14 +39,16 @@ public final class BackupCommand implements Callable<Integer> {
   private Path folder;
 
   @Option(
-      names = "--skip-pbft",
-      description = "Leave out the pBFT groups, for example because they do not answer.")
-  private boolean skipsPbft;
+      names = "--pbft",
+      split = ",",
+      paramLabel = "GROUP",
+      description = "Back up only these pBFT groups, or 'none'. Default: all.")
+  private List<String> pbftGroups = new ArrayList<>();
 
   @Override
   public Integer call() throws IOException {
     MeshClient client = mesh.client(Duration.ofSeconds(20), Backups.TIMEOUT.multipliedBy(2));
-    byte[] pbft = skipsPbft ? new byte[0] : client.read("/v1/backups/pbft").body();
+    byte[] pbft = downloadPbft(client);
     Manifest manifest =
         Console.MAPPER.treeToValue(client.post("/v1/backups", new byte[0]), Manifest.class);
     String path = "/v1/backups/" + Urls.encode(manifest.id());
@@ -59,6 +64,17 @@ public final class BackupCommand implements Callable<Integer> {
       end(client, path);
     }
     return ExitCode.DONE;
+  }
+
+  private byte[] downloadPbft(MeshClient client) {
+    if (pbftGroups.equals(List.of("none"))) {
+      return new byte[0];
+    }
+    String query =
+        pbftGroups.stream()
+            .map(name -> "group=" + Urls.encode(name))
+            .collect(Collectors.joining("&"));
+    return client.read("/v1/backups/pbft?" + query).body();
   }
 
   private static void end(MeshClient client, String path) {

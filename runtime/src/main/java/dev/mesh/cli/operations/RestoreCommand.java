@@ -79,8 +79,8 @@ public final class RestoreCommand implements Callable<Integer> {
     pbft.ifPresent(
         file ->
             console.report(
-                "mesh: the pBFT groups start empty unless the new trust list has the line '%s %s'; each participant needs a copy of that file"
-                    .formatted(TrustList.RESTORE, file)));
+                "mesh: to restore the pBFT groups, copy %s beside each participant's new trust list, and add the line '%s %s' to the list"
+                    .formatted(file, TrustList.RESTORE, file.getFileName())));
     console.report(
         "mesh: versions of the shared memory from after the backup will repeat, and access tokens revoked since then are valid again");
   }

@@ -53,7 +53,7 @@ final class Inputs implements AutoCloseable {
 
   /** Returns tasks that run the command, one for each line of standard input that is not blank. */
   static Inputs commandForEachLine(List<String> command) {
-    if (Terminal.isInput()) {
+    if (Terminal.isStdin()) {
       throw CliException.wrongUsage(
           "there is no input: pipe lines in, as in 'ls | mesh run -- CMD {}', or use --each GLOB");
     }

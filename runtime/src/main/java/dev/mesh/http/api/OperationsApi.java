@@ -4,6 +4,7 @@ import dev.mesh.backup.Manifest;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.RunningHandler;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -17,8 +18,12 @@ public interface OperationsApi {
 
   void endBackup(String id);
 
-  /** Returns the states of this peer's pBFT groups; no bytes if this peer takes no part in pBFT. */
-  CompletionStage<Bytes> backUpPbft();
+  /**
+   * Returns snapshots of this peer's pBFT groups; empty if this peer takes no part in pBFT.
+   *
+   * @param groups the names of the groups; empty for all
+   */
+  CompletionStage<Bytes> backUpPbft(Set<String> groups);
 
   /** Asks a peer for the state of a task's handler. */
   CompletionStage<RunningHandler> handlerOf(PeerId peer, String task);

@@ -10,14 +10,12 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * The participants of pBFT. The file has a line {@code NAME HOST:PORT KEY} for each replica, and a
@@ -82,14 +80,14 @@ public record TrustList(SortedMap<PeerId, Participant> participants, Optional<St
    * @throws IllegalArgumentException if the list is invalid
    */
   public static TrustList parse(String text) {
-    Map<Boolean, List<String>> byIsRestore =
+    List<String> lines =
         text.lines()
             .map(it -> it.replaceFirst("#.*", "").strip())
             .filter(it -> !it.isEmpty())
-            .collect(Collectors.partitioningBy(it -> it.startsWith(RESTORE)));
-    TrustList list =
-        new TrustList(
-            parseParticipants(byIsRestore.get(false)), parseBackup(byIsRestore.get(true)));
+            .toList();
+    List<String> restoreLines = lines.stream().filter(it -> it.startsWith(RESTORE)).toList();
+    List<String> participantLines = lines.stream().filter(it -> !it.startsWith(RESTORE)).toList();
+    TrustList list = new TrustList(parseParticipants(participantLines), parseBackup(restoreLines));
     ReplicaSet.checkSize(list.replicas().size());
     return list;
   }

@@ -19,6 +19,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -55,9 +56,7 @@ public final class DeferredTasks implements Tasks {
     this.waitReason = waitReason;
   }
 
-  /**
-   * Passes the kept handlers and calls on to the tasks of the ready peer, and all later ones, too.
-   */
+  /** Forwards the kept handlers and calls, and all later ones, to {@code ready}. */
   public synchronized void forwardTo(Tasks ready) {
     handlers.forEach(ready::handle);
     handlers.clear();
@@ -81,7 +80,7 @@ public final class DeferredTasks implements Tasks {
 
   private CompletionStage<Tasks> awaitTurn() {
     while (!waiting.isEmpty() && waiting.peek().isDone()) {
-      waiting.remove(); // it has timed out
+      waiting.remove(); // drops a call that has timed out
     }
     if (waiting.size() >= MAX_WAITING) {
       return CompletableFuture.failedStage(
@@ -101,7 +100,7 @@ public final class DeferredTasks implements Tasks {
   @Override
   public synchronized void handle(String kind, TaskHandler handler) {
     if (target == null) {
-      handlers.put(Task.checkKind(kind), handler);
+      handlers.put(Task.checkKind(kind), Objects.requireNonNull(handler));
     } else {
       target.handle(kind, handler);
     }

@@ -133,20 +133,39 @@ class TrustListTest {
           "may still be applied",
           assertThrows(CompletionException.class, alone.toCompletableFuture()::join));
       assertHas("lacks the votes of [r1, r2, r3]", node.run(1, "status"));
-      node.run(0, "backup --skip-pbft", folder.resolve("backups").toString());
+      String backups = folder.resolve("backups").toString();
+      node.run(0, "backup --pbft=none", backups);
+      assertHas("not all of [unknown]", node.run(1, "backup --pbft=unknown", backups));
     }
+    String restoring = own + lines(1, 2, 3) + "restore: other.backup";
     assertHas(
-        "other.backup is missing",
-        assertThrows(
-            RuntimeException.class, () -> start(own + lines(1, 2, 3) + "restore: other.backup")));
-    Files.write(folder.resolve("other.backup"), new PbftBackup(List.of()).toBytes().toArray());
+        "other.backup is missing", assertThrows(RuntimeException.class, () -> start(restoring)));
+    writeBackup("a", "b", "c", "d");
     assertHas(
-        "the backup in the list",
-        assertThrows(
-            RuntimeException.class, () -> start(own + lines(1, 2, 3) + "restore: other.backup")));
+        "has the replicas [a, b, c, d]",
+        assertThrows(RuntimeException.class, () -> start(restoring)));
+    writeBackup("r0", "r1", "r2", "r3");
+    assertHas("the 'restore:' line", assertThrows(RuntimeException.class, () -> start(restoring)));
     assertHas(
         "only add clients",
         assertThrows(RuntimeException.class, () -> start(own + lines(1, 2, 4))));
+  }
+
+  @Test
+  void refusesABackupThatWouldLackAGroupWithData() throws IOException {
+    String own =
+        TestNode.command(0, "keys trust r0 127.0.0.1:%d --data=%s".formatted(Ports.free(), folder));
+    writeBackup("r0", "r1", "r2", "r3");
+    try (TestNode node = start(own + "\n" + lines(1, 2, 3) + "restore: other.backup")) {
+      node.mesh();
+      assertHas("has data of 1 more", node.run(1, "backup", folder.resolve("backups").toString()));
+    }
+  }
+
+  private void writeBackup(String... replicas) throws IOException {
+    PbftBackup backup =
+        new PbftBackup(List.of(replicas), List.of(new PbftBackup.Group("counter", 1, Bytes.EMPTY)));
+    Files.write(folder.resolve("other.backup"), backup.toBytes().toArray());
   }
 
   private TestNode start(String list) throws IOException {

@@ -9,18 +9,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class SharedReadingTest {
+class CachedReadTest {
   private final List<CompletableFuture<String>> reads = new ArrayList<>();
   private long nowNanos;
-  private final SharedReading<String> shared =
-      new SharedReading<>(Duration.ofNanos(100), () -> nowNanos);
+  private final CachedRead<String> cache = new CachedRead<>(Duration.ofNanos(100), () -> nowNanos);
 
-  private CompletableFuture<String> getAt(long nanos, String circumstances) {
+  private CompletableFuture<String> getAt(long nanos, String key) {
     nowNanos = nanos;
     CompletableFuture<String> next = new CompletableFuture<>();
-    return shared
+    return cache
         .get(
-            circumstances,
+            key,
             () -> {
               reads.add(next);
               return next;
@@ -61,7 +60,7 @@ class SharedReadingTest {
   }
 
   @Test
-  void readsAgainWhenTheCircumstancesChange() {
+  void readsAgainWhenTheKeyChanges() {
     readOld();
     CompletableFuture<String> after = getAt(1, "a peer stops");
     reads.get(1).complete("new");
