@@ -13,6 +13,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.pbft.PbftSettings;
+import dev.mesh.peer.DeferredTasks;
 import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
@@ -27,7 +28,6 @@ import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
-import dev.mesh.task.service.DeferredTasks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,8 +41,8 @@ import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
  * The mesh as an application uses it: a Pekko extension. {@code Mesh.get(system)} makes the actor
- * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only {@link #backUp} blocks,
- * and the first call of {@link #get}, which opens the peer's store.
+ * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only two calls block: {@link
+ * #backUp}, and the first {@link #get}, which opens the peer's store.
  *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on.

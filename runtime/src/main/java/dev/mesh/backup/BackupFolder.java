@@ -104,7 +104,7 @@ public record BackupFolder(Path root) {
     return sequences;
   }
 
-  /** Checks the groups, and writes the manifest with the indexes that their copies have. */
+  /** Checks the groups, and writes the manifest with the commit index of each group's copy. */
   private static void writeManifest(Path draft, Manifest planned, Map<String, Long> pbftGroups)
       throws IOException {
     List<Manifest.Group> exact = new ArrayList<>();

@@ -28,7 +28,7 @@ public record Manifest(
     Map<String, Long> pbftGroups,
     List<StoreFile> files) {
   public Manifest {
-    pbftGroups = Objects.requireNonNullElse(pbftGroups, Map.of());
+    pbftGroups = Objects.requireNonNullElse(pbftGroups, Map.of()); // absent in older backups
   }
 
   /** A group at one commit index, and the peer whose checkpoint contains the group. */

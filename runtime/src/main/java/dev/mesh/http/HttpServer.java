@@ -87,7 +87,7 @@ public final class HttpServer {
     }
   }
 
-  /** An occupied address. Closing it again has no effect. */
+  /** An occupied address. A second {@code close} has no effect. */
   public record Reservation(ServerSocket socket) implements AutoCloseable {
     @Override
     public void close() {
@@ -102,14 +102,8 @@ public final class HttpServer {
   /**
    * Starts a server for {@code mesh}. If the address cannot be bound, the stage fails with an
    * {@link IOException} that names the address, and nothing is left running.
-   */
-  public static CompletionStage<HttpServer> start(MeshApi mesh, HttpSettings settings) {
-    return start(mesh, settings, () -> {});
-  }
-
-  /**
-   * Starts a server, and runs {@code beforeBind} at the last moment, to close a {@link
-   * Reservation}.
+   *
+   * @param beforeBind runs just before the server binds, to close a {@link Reservation}
    */
   public static CompletionStage<HttpServer> start(
       MeshApi mesh, HttpSettings settings, Runnable beforeBind) {

@@ -93,9 +93,9 @@ public final class Doctor {
   }
 
   /**
-   * Checks the seeds, and logs the findings. A new peer waits a moment for the answers, so that its
-   * log has them before it joins. A peer that is a seed itself does not wait, because the seeds may
-   * be starting together. Ignores seeds that do not answer.
+   * Checks the seeds, and logs the findings. A new peer waits up to two seconds for the answers, so
+   * that the findings are logged before the peer joins. A peer that is a seed itself does not wait,
+   * because the seeds may be starting together. Ignores seeds that do not answer.
    */
   public void logSeeds(ActorSystem<?> system) {
     CompletionStage<?> logged =

@@ -247,12 +247,6 @@ final class NodeApi implements MeshApi {
     return tasks()
         .flatMap(ready -> node.lifecycle())
         .flatMap(PeerLifecycle::operatorServices)
-        .flatMap(
-            services ->
-                node.mesh()
-                    .map(
-                        mesh ->
-                            new NodeOperations(
-                                services, dev.mesh.peer.Peer.get(mesh.system()).pbft())));
+        .flatMap(services -> node.mesh().map(mesh -> NodeOperations.of(mesh, services)));
   }
 }

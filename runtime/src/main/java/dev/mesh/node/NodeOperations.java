@@ -1,11 +1,13 @@
 package dev.mesh.node;
 
+import dev.mesh.Mesh;
 import dev.mesh.backup.Manifest;
 import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.pbft.PbftBackup;
 import dev.mesh.pbft.PbftService;
 import dev.mesh.peer.OperatorServices;
+import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -20,6 +22,10 @@ record NodeOperations(OperatorServices services, Optional<PbftService> pbft)
     implements OperationsApi {
   private static final String PBFT_REMEDY =
       "; ask another replica, or choose the groups with --pbft";
+
+  static NodeOperations of(Mesh mesh, OperatorServices services) {
+    return new NodeOperations(services, Peer.get(mesh.system()).pbft());
+  }
 
   @Override
   public CompletionStage<Manifest> beginBackup() {

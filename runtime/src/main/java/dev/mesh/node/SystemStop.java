@@ -15,7 +15,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The two ways to stop a node's actor system. Both block. */
+/**
+ * The two ways to stop a node's actor system: at once, or by Pekko's coordinated shutdown. Both
+ * methods block.
+ */
 final class SystemStop {
   private static final Logger LOG = LoggerFactory.getLogger(SystemStop.class);
 

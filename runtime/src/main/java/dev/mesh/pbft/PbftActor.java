@@ -85,7 +85,8 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private final Deque<Propose> queued = new ArrayDeque<>();
 
   /**
-   * The requests for snapshots that wait for the replica to catch up, until their calls time out.
+   * The snapshot requests that wait until the replica has caught up. A request is dropped when its
+   * call times out.
    */
   private final List<TakeSnapshot> wantedSnapshots = new ArrayList<>();
 

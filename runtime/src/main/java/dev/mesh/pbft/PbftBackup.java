@@ -4,7 +4,6 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.pbft.message.Digests;
-import dev.mesh.protocols.pbft.message.ReplicaSet;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,19 +39,16 @@ public record PbftBackup(List<String> replicas, List<Group> groups) {
     return groups.stream().filter(it -> it.name().equals(group)).map(Group::snapshot).findAny();
   }
 
-  /**
-   * Returns the replica set of a group that starts from this backup. The group id depends on the
-   * backup, so replicas that start from different states never form a group.
-   */
-  ReplicaSet replicaSetFor(ReplicaSet group) {
-    return new ReplicaSet(
-        Digests.of(new BinaryWriter(1024).append(group.groupId()).append(toBytes()).done()),
-        group.replicas());
+  Bytes digest() {
+    return Digests.of(encodeContent());
+  }
+
+  private Bytes encodeContent() {
+    return new BinaryWriter(1024).u8(VERSION).texts(replicas).list(groups, Group::writeTo).done();
   }
 
   public Bytes toBytes() {
-    Bytes content =
-        new BinaryWriter(1024).u8(VERSION).texts(replicas).list(groups, Group::writeTo).done();
+    Bytes content = encodeContent();
     return new BinaryWriter(Digests.BYTES + content.length())
         .append(Digests.of(content))
         .append(content)

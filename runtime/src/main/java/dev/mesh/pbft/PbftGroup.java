@@ -5,7 +5,6 @@ import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogException.Reason;
-import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
@@ -109,7 +108,7 @@ public final class PbftGroup {
    */
   CompletionStage<PbftBackup.Group> snapshot() {
     return propose(ClientTable.BARRIER)
-        .thenCompose(answer -> snapshotAfter(new BinaryReader(answer).i64()));
+        .thenCompose(answer -> snapshotAfter(ClientTable.sequenceOf(answer)));
   }
 
   private CompletionStage<PbftBackup.Group> snapshotAfter(long sequence) {

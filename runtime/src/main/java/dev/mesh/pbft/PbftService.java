@@ -10,16 +10,19 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
+import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -48,6 +51,7 @@ public final class PbftService {
   final boolean hasLostDisk;
   final long firstRequestNumber;
   final Consumer<Offence> onOffence;
+  private final Optional<Bytes> backupDigest;
 
   /**
    * The ids of the groups that had a state when this peer started, and that have not been joined
@@ -75,7 +79,9 @@ public final class PbftService {
     this.store = store;
     this.firstRequestNumber = incarnation << NUMBER_BITS;
     this.onOffence = onOffence;
+    this.backupDigest = settings.restored().map(PbftBackup::digest);
     this.unjoined = ReplicaDisk.groupIds(store);
+    boolean hasVotes = !unjoined.isEmpty();
     settings
         .restored()
         .ifPresent(
@@ -85,7 +91,7 @@ public final class PbftService {
     try {
       this.keys = new Ed25519(settings.list(), settings.name(), key);
       checkAgainstBackup();
-      checkAgainstFormerList();
+      checkAgainstFormerList(hasVotes);
       this.transport =
           new PbftTransport(settings.list(), key, settings.meshName(), settings.localHost());
     } catch (IllegalArgumentException e) {
@@ -107,7 +113,7 @@ public final class PbftService {
   }
 
   /** Refuses a changed trust list if the change would invalidate the stored votes and requests. */
-  private void checkAgainstFormerList() {
+  private void checkAgainstFormerList(boolean hasVotes) {
     PeerIdentity stored = new PeerIdentity(store);
     Bytes replicas = replicaSet("").groupId();
     List<String> now = settings.list().identities();
@@ -116,7 +122,7 @@ public final class PbftService {
     boolean isCompatible =
         stored.meta(REPLICAS).map(Bytes::wrap).orElse(replicas).equals(replicas)
             && now.containsAll(before);
-    if (!isCompatible && !ReplicaDisk.groupIds(store).isEmpty()) {
+    if (!isCompatible && hasVotes) {
       throw new IllegalArgumentException(
           "this data folder has votes for the participants %s; keep those, mesh.name and the 'restore:' line. You can only add clients or change addresses"
               .formatted(before));
@@ -125,9 +131,18 @@ public final class PbftService {
     stored.putMeta(PARTICIPANTS, Bytes.utf8(String.join("\n", now)).toArray());
   }
 
+  /**
+   * Returns a group's replica set. After a restore, the group id depends on the backup, so replicas
+   * that start from different states never form a group.
+   */
   public ReplicaSet replicaSet(String groupName) {
     ReplicaSet group = settings.list().group(settings.meshName(), groupName);
-    return settings.restored().map(backup -> backup.replicaSetFor(group)).orElse(group);
+    return backupDigest
+        .map(
+            digest ->
+                Digests.of(new BinaryWriter(64).append(group.groupId()).append(digest).done()))
+        .map(id -> new ReplicaSet(id, group.replicas()))
+        .orElse(group);
   }
 
   public Set<PeerId> participants() {

@@ -112,7 +112,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   @Override
   @SuppressWarnings("FutureReturnValueIgnored") // closeServer waits for the thread
   public void channelUnregistered(ChannelHandlerContext server) {
-    // The port stays open until the thread selects again or ends, so there is no quiet period.
+    // The JDK frees the port only when the thread selects again or ends. Netty's quiet period would
+    // delay both.
     server.executor().parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 }

@@ -47,7 +47,7 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   private FakePeer(int port, FakeTasks tasks, Map<String, FakeMemory> memories) {
     this.tasks = tasks;
     this.memories = memories;
-    this.server = HttpServer.start(this, settings(port)).toCompletableFuture().join();
+    this.server = HttpServer.start(this, settings(port), () -> {}).toCompletableFuture().join();
   }
 
   /** Starts a peer that runs {@code echo} and fails all tasks of kind {@code fail}. */

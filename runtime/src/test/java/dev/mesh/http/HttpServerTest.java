@@ -82,7 +82,7 @@ class HttpServerTest extends RouteTest {
         assertThrows(
             CompletionException.class,
             () ->
-                HttpServer.start(peer, FakePeer.settings(peer.port()))
+                HttpServer.start(peer, FakePeer.settings(peer.port()), () -> {})
                     .toCompletableFuture()
                     .join());
     assertTrue(failure.getCause() instanceof IOException);

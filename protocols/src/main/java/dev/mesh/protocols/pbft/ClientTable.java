@@ -51,6 +51,11 @@ public final class ClientTable implements OrderedService {
     this.machine = machine;
   }
 
+  /** Returns the sequence number in the answer to a {@link #BARRIER}. */
+  public static long sequenceOf(Bytes barrierAnswer) {
+    return new BinaryReader(barrierAnswer).i64();
+  }
+
   @Override
   public List<Reply> deliver(long sequence, RequestBatch batch, Certificate certificate) {
     List<Reply> fresh = new ArrayList<>();

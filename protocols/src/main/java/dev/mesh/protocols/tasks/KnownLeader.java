@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.PeerId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The leader of the ledger, as far as this peer knows it, and the Raft term in which it leads. Not
@@ -56,10 +57,22 @@ public final class KnownLeader {
   }
 
   /**
+   * Guesses another leader if none is known, or if the known leader is not live and {@code self}
+   * has no replica that would report the next one. Returns whether there is a new peer to try.
+   *
+   * @param members the peers with a replica of the ledger
+   */
+  public boolean seek(PeerId self, List<PeerId> members, Set<PeerId> live) {
+    boolean mustSeek =
+        leader.isEmpty() || (!members.contains(self) && !live.contains(leader.get()));
+    return mustSeek && tryNext(members.stream().filter(live::contains).toList());
+  }
+
+  /**
    * Guesses the next leader: the peer that was named in {@link #deniedBy}, or else each member in
    * turn. Returns whether there is a peer to try.
    */
-  public boolean tryNext(List<PeerId> members) {
+  boolean tryNext(List<PeerId> members) {
     Optional<PeerId> next = named;
     named = Optional.empty();
     if (next.isEmpty() && !members.isEmpty()) {

@@ -4,7 +4,6 @@ import static dev.mesh.protocols.pbft.Messages.CLIENT;
 import static dev.mesh.protocols.pbft.Messages.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.Reply;
@@ -20,7 +19,7 @@ class ClientTableTest {
     Request barrier = Request.sign(GROUP.groupId(), CLIENT, 0, 1, ClientTable.BARRIER);
     List<Reply> replies =
         new ClientTable(machine).deliver(7, RequestBatch.of(List.of(barrier)), Certificate.START);
-    assertEquals(7, new BinaryReader(replies.get(0).answer()).i64());
+    assertEquals(7, ClientTable.sequenceOf(replies.get(0).answer()));
     assertEquals(Bytes.EMPTY, machine.snapshot());
   }
 }

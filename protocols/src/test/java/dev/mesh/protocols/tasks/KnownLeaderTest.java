@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.PeerId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class KnownLeaderTest {
@@ -50,5 +51,14 @@ class KnownLeaderTest {
     assertEquals(Optional.of(B), leader.get());
     assertTrue(leader.isOutdated(1));
     assertFalse(leader.isOutdated(2));
+  }
+
+  @Test
+  void onlyAPeerWithoutAReplicaReplacesADeadLeader() {
+    leader.update(A, 1);
+    assertFalse(leader.seek(C, List.of(A, B), Set.of(A, B, C)));
+    assertFalse(leader.seek(B, List.of(A, B), Set.of(B, C)));
+    assertTrue(leader.seek(C, List.of(A, B), Set.of(B, C)));
+    assertEquals(Optional.of(B), leader.get());
   }
 }

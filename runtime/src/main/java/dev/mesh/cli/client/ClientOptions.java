@@ -60,11 +60,7 @@ public final class ClientOptions {
 
   /** Prints {@code object} if {@code --json} is given, and {@code text} otherwise. */
   public void print(JsonNode object, String text) {
-    if (json) {
-      console().print(object);
-    } else {
-      console().print(text);
-    }
+    console().print(json, object, text);
   }
 
   /** Returns a client that fails at once if no peer can answer. */

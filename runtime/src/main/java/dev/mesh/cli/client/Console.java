@@ -61,6 +61,15 @@ public final class Console {
     }
   }
 
+  /** Prints {@code object} if {@code asJson} is true, and {@code text} otherwise. */
+  public void print(boolean asJson, JsonNode object, String text) {
+    if (asJson) {
+      print(object);
+    } else {
+      print(text);
+    }
+  }
+
   /** Prints a line that is not part of the result: progress, or an error. */
   public synchronized void report(String line) {
     erase();

@@ -63,19 +63,17 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void print(Path backup, PeerId founder, Optional<Path> pbft) {
     Console console = Console.of(spec);
-    if (json) {
-      ObjectNode object =
-          Console.MAPPER
-              .createObjectNode()
-              .put("backup", backup.toString())
-              .put("peer", founder.value());
-      pbft.ifPresent(file -> object.put("pbft", file.toString()));
-      console.print(object);
-    } else {
-      console.print(
-          "Restored %s as peer %s. Start it with 'mesh up --data %s' or as your application, and then let the other peers join it."
-              .formatted(backup, founder, data));
-    }
+    ObjectNode object =
+        Console.MAPPER
+            .createObjectNode()
+            .put("backup", backup.toString())
+            .put("peer", founder.value());
+    pbft.ifPresent(file -> object.put("pbft", file.toString()));
+    console.print(
+        json,
+        object,
+        "Restored %s as peer %s. Start it with 'mesh up --data %s' or as your application, and then let the other peers join it."
+            .formatted(backup, founder, data));
     pbft.ifPresent(
         file ->
             console.report(

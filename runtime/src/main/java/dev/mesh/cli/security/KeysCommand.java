@@ -78,10 +78,11 @@ public final class KeysCommand {
       @Mixin CertificateOptions options)
       throws GeneralSecurityException, IOException {
     Path file = options.folder().renew(name, options.hosts(), options.lifetime());
+    ObjectNode renewed = describe(file);
     print(
-        describe(file),
+        renewed,
         "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
-            .formatted(file, KeyFile.read(file).expires()));
+            .formatted(file, renewed.path("expires").asText()));
   }
 
   @Command(
@@ -124,10 +125,6 @@ public final class KeysCommand {
   }
 
   private void print(ObjectNode object, String text) {
-    if (json) {
-      Console.of(spec).print(object);
-    } else {
-      Console.of(spec).print(text);
-    }
+    Console.of(spec).print(json, object, text);
   }
 }

@@ -11,13 +11,10 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.KnownLeader;
 import dev.mesh.protocols.tasks.LedgerCalls;
-import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Worker;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.task.service.TaskFrame.Answers;
 import dev.mesh.task.service.TaskFrame.Calls;
 import dev.mesh.task.service.TaskFrame.Leading;
@@ -88,7 +85,7 @@ public final class TaskNode {
   private final KnownLeader leader = new KnownLeader();
   private final LedgerCalls calls = new LedgerCalls();
   private final PendingCalls pendingCalls;
-  private final Executions.Listener runs = new Runs();
+  private final Executions.Listener runs;
 
   /** The host of the desk; empty if this peer has no replica of the ledger. */
   private Optional<DeskHost> host = Optional.empty();
@@ -117,6 +114,7 @@ public final class TaskNode {
     this.executions = executions;
     this.loop = loop;
     this.clock = clock;
+    this.runs = new WorkerReporter(this, worker);
     this.pendingCalls = new PendingCalls(peer.callbacks());
   }
 
@@ -130,6 +128,11 @@ public final class TaskNode {
   void run(Runnable task) {
     inbox.add(task);
     wake();
+  }
+
+  /** Runs {@code task} in the next turn or tick, without scheduling a turn. Any thread. */
+  void runLater(Runnable task) {
+    inbox.add(task);
   }
 
   /** Schedules a turn unless one is pending. Any thread. */
@@ -230,8 +233,8 @@ public final class TaskNode {
     calls.tick(now());
     host.ifPresent(it -> it.tick(present));
     desk().ifPresent(it -> it.takeRuns().forEach(peer.recordRuns()));
-    if (mustSeekLeader(present)) {
-      seekLeader(present);
+    if (leader.seek(peer.self(), peer.members().get(), present.live().keySet())) {
+      introduce();
     }
     turn();
   }
@@ -346,25 +349,6 @@ public final class TaskNode {
   }
 
   /**
-   * Returns whether this peer must look for the leader. The result is true if no leader is known.
-   * It is also true if the known leader is not live and there is no local replica to report the
-   * next leader.
-   */
-  private boolean mustSeekLeader(WorkerLiveness present) {
-    Optional<PeerId> known = leader.get();
-    boolean hasReplica = peer.members().get().contains(peer.self());
-    return known.isEmpty() || (!hasReplica && !present.live().containsKey(known.get()));
-  }
-
-  private void seekLeader(WorkerLiveness present) {
-    List<PeerId> members =
-        peer.members().get().stream().filter(present.live()::containsKey).toList();
-    if (leader.tryNext(members)) {
-      introduce();
-    }
-  }
-
-  /**
    * Gives the desk the current hash ring for placing tasks. Call this method when peers have joined
    * or left. Any thread.
    */
@@ -403,38 +387,6 @@ public final class TaskNode {
   }
 
   // ---- the worker
-
-  /** Reports the results and progress of runs to the worker. */
-  private final class Runs implements Executions.Listener {
-    /**
-     * Does not wake the loop: short runs end before anybody needs to know that they have started.
-     */
-    @Override
-    public void started(AwardId run) {
-      inbox.add(() -> worker.started(run, now()));
-    }
-
-    /** Does not wake the loop: a short run ends before anybody needs the step. */
-    @Override
-    public void stepped(AwardId run, Step step) {
-      inbox.add(() -> worker.stepped(run, step, now()));
-    }
-
-    @Override
-    public void flush() {
-      wake();
-    }
-
-    @Override
-    public void ended(AwardId run, Outcome outcome, Bytes output, long nanos) {
-      run(() -> worker.ended(run, outcome, output, nanos, now()));
-    }
-
-    @Override
-    public void progressed(AwardId run, String text) {
-      run(() -> worker.progress(run, text));
-    }
-  }
 
   /** Updates the worker's standing bid, see {@link Worker#offer}. Any thread. */
   public void offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {

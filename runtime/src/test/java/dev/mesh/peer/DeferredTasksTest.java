@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.peer;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;

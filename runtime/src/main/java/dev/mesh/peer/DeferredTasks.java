@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.peer;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
