@@ -14,12 +14,14 @@
     </license>
   </licenses>
 
-  <!-- Downward only: multi-jvm-tests -> runtime -> persistence -> protocols, and runtime -> client. -->
+  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, and peer -> client -> protocols. -->
   <modules>
     <module>protocols</module>
     <module>persistence</module>
     <module>runtime/client</module>
-    <module>runtime</module>
+    <module>runtime/peer</module>
+    <module>runtime/server</module>
+    <module>runtime/cli</module>
     <module>multi-jvm-tests</module>
   </modules>
 
@@ -93,6 +95,8 @@
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mesh</groupId><artifactId>mesh-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-bom_${scala.binary}</artifactId><version>${pekko.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_${scala.binary}</artifactId><version>${pekko-http.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-multi-node-testkit_${scala.binary}</artifactId><version>${pekko-multi-node.version}</version></dependency>
@@ -136,7 +140,12 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-jar-plugin</artifactId>
+          <version>3.4.2</version>
+          <configuration><archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive></configuration>
+        </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -270,19 +279,31 @@
         </plugins>
       </build>
     </profile>
-    <!-- The build of the script bin/mesh, which only has to give a program that runs. -->
+    <!-- The build of the script bin/mesh, which only has to give a program that runs: no linters, no tests. -->
     <profile>
       <id>quick</id>
       <activation><property><name>mesh.quick</name></property></activation>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <proc>none</proc>
+              <compilerArgs combine.self="override"/>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
             <executions><execution><id>default-testCompile</id><phase>none</phase></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions><execution><phase>none</phase></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions><execution><id>default-test</id><phase>none</phase></execution></executions>
           </plugin>
         </plugins>
       </build>

@@ -8,9 +8,10 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>mesh-client</artifactId>
-  <name>Mesh client: for programs that are not peers</name>
+  <name>Mesh client: for programs that are not peers, and for handlers of tasks</name>
 
   <dependencies>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-protocols</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
   </dependencies>
 </project>

@@ -1,5 +1,5 @@
 // A program that is not a peer. It needs only dev.mesh:mesh-client. With a running peer:
-//   java -cp 'runtime/target/lib/*' runtime/examples/Remote.java http://127.0.0.1:7070
+//   java -cp 'runtime/cli/target/lib/*' runtime/examples/Remote.java http://127.0.0.1:7070
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mesh.client.RemoteMesh;

@@ -1,6 +1,7 @@
-// A Pekko application that needs no database, queue or lock server. Each run orders three items, and the
+// A Pekko application that needs no database, queue or lock server. Each run orders three items,
+// and the
 // journal remembers the earlier runs. After a build:
-//   java -cp 'runtime/target/*' runtime/examples/Stock.java /tmp/stock
+//   java -cp 'runtime/cli/target/*' runtime/examples/Stock.java /tmp/stock
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
@@ -23,7 +24,9 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 
 public class Stock {
   static final Duration TIMEOUT = Duration.ofMinutes(1);
-  static final Config SETTINGS = ConfigFactory.parseString("""
+  static final Config SETTINGS =
+      ConfigFactory.parseString(
+          """
       pekko.actor.provider = cluster
       pekko.actor.serialization-bindings { "Stock$Message" = jackson-cbor }
       pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
@@ -33,10 +36,15 @@ public class Stock {
       """);
 
   interface Message {}
+
   record Delivered(String order, int items) implements Message {}
+
   record Book(Delivered delivery, ActorRef<Integer> replyTo) implements Message {}
 
-  /** A persistent actor that stores the item count under the order id, so a task that runs twice counts once. */
+  /**
+   * A persistent actor that stores the item count under the order id, so a task that runs twice
+   * counts once.
+   */
   static class Shelf extends EventSourcedBehavior<Book, Delivered, Map<String, Integer>> {
     Shelf() {
       super(PersistenceId.of("Shelf", "main"));
@@ -49,8 +57,10 @@ public class Stock {
 
     @Override
     public CommandHandler<Book, Delivered, Map<String, Integer>> commandHandler() {
-      return (orders, book) -> Effect().persist(book.delivery())
-          .thenReply(book.replyTo(), after -> after.values().stream().reduce(0, Integer::sum));
+      return (orders, book) ->
+          Effect()
+              .persist(book.delivery())
+              .thenReply(book.replyTo(), after -> after.values().stream().reduce(0, Integer::sum));
     }
 
     @Override
@@ -63,17 +73,25 @@ public class Stock {
   }
 
   public static void main(String[] args) {
-    Thread.currentThread().setContextClassLoader(Stock.class.getClassLoader()); // needed when run from source
+    Thread.currentThread()
+        .setContextClassLoader(Stock.class.getClassLoader()); // needed when run from source
     Config own = ConfigFactory.parseMap(Map.of("mesh.data-dir", args[0])).withFallback(SETTINGS);
-    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "stock", ConfigFactory.load(own));
+    ActorSystem<Void> system =
+        ActorSystem.create(Behaviors.empty(), "stock", ConfigFactory.load(own));
     Mesh mesh = join(Mesh.get(system).ready());
-    ActorRef<Book> shelf = ClusterSingleton.get(system).init(SingletonActor.of(new Shelf(), "shelf"));
+    ActorRef<Book> shelf =
+        ClusterSingleton.get(system).init(SingletonActor.of(new Shelf(), "shelf"));
 
     // The task handler, which may run at any peer.
-    mesh.tasks().handle("order", Integer.class, input -> {
-      Delivered delivery = new Delivered(input.task().id(), input.payload());
-      return AskPattern.<Book, Integer>ask(shelf, replyTo -> new Book(delivery, replyTo), TIMEOUT, system.scheduler());
-    });
+    mesh.tasks()
+        .handle(
+            "order",
+            Integer.class,
+            input -> {
+              Delivered delivery = new Delivered(input.task().id(), input.payload());
+              return AskPattern.<Book, Integer>ask(
+                  shelf, replyTo -> new Book(delivery, replyTo), TIMEOUT, system.scheduler());
+            });
 
     // The lock: only one peer orders at a time.
     try (Lease lease = join(mesh.lock("ordering").acquire(TIMEOUT))) {

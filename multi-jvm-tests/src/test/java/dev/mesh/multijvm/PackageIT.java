@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PackageIT {
   @Test
   void thePackageRunsTheDemo(@TempDir Path folder) throws Exception {
-    try (Stream<Path> built = Files.list(Path.of("..", "runtime", "target"))) {
+    try (Stream<Path> built = Files.list(Path.of("..", "runtime", "cli", "target"))) {
       Path archive = built.filter(it -> it.toString().endsWith(".tar.gz")).findAny().orElseThrow();
       Programs.run(
           "tar", "-xzf", archive.toString(), "--strip-components=1", "-C", folder.toString());

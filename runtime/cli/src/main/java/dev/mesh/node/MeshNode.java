@@ -1,0 +1,391 @@
+package dev.mesh.node;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.Mesh;
+import dev.mesh.events.MeshEvent;
+import dev.mesh.events.MeshEvents;
+import dev.mesh.http.HttpServer;
+import dev.mesh.http.HttpSettings;
+import dev.mesh.metrics.Metric;
+import dev.mesh.peer.EventsSetup;
+import dev.mesh.peer.MeshSettings;
+import dev.mesh.peer.Peer;
+import dev.mesh.peer.PeerLifecycle;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.store.OpenStores;
+import dev.mesh.persistence.store.StoreException;
+import dev.mesh.persistence.store.StoreExtension;
+import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.security.Exposure;
+import dev.mesh.security.MutualTls;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A launched peer: its store, its HTTP server and its clustered actor system. The store and the
+ * server live as long as the process. When the cluster has removed the peer, the node replaces the
+ * actor system as soon as the peer reaches a majority again. Thread-safe.
+ *
+ * <p>{@link #startParts} starts the three parts, {@link #replaceSystem} replaces the actor system,
+ * and {@link #shutDown} stops everything in order.
+ */
+public final class MeshNode implements AutoCloseable {
+  /** The name of every node's actor system. It is part of the peers' Pekko addresses. */
+  public static final String SYSTEM = "mesh";
+
+  private static final Logger LOG = LoggerFactory.getLogger(MeshNode.class);
+
+  /**
+   * How long a stop may take. The process must exit within 3 s of a TERM signal, and the JVM's
+   * shutdown needs the rest of that time.
+   */
+  private static final Duration STOP_TIMEOUT = Duration.ofMillis(2400);
+
+  private final Config config;
+  private final NodeSettings settings;
+  private final OpenStores.Lease store;
+  private final MeshEvents events;
+  private final ReadOnlyPeriods readOnlyPeriods = new ReadOnlyPeriods();
+  private final ExecutorService lifecycle =
+      Executors.newSingleThreadExecutor(new DefaultThreadFactory("mesh-node", true));
+  private final NodeApi api = new NodeApi(this);
+  private final MetricRecorder recorder;
+  private final Milestones milestones;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final AtomicBoolean stopping = new AtomicBoolean();
+
+  /**
+   * The id of this peer. The id changes if the peer was removed from the registry and joins again
+   * as a new peer.
+   */
+  private volatile PeerId self;
+
+  private volatile Mesh mesh; // null while there is no actor system
+  private volatile String waitReason = "the actor system is starting";
+  private volatile boolean isAborted;
+  private HttpServer http;
+  private Optional<RemotingProxy> proxy = Optional.empty();
+
+  private MeshNode(
+      Config config,
+      NodeSettings settings,
+      OpenStores.Lease store,
+      PeerId self,
+      MeshEvents events) {
+    this.config = config;
+    this.settings = settings;
+    this.store = store;
+    this.self = self;
+    this.events = events;
+    this.recorder = new MetricRecorder(api, store.store());
+    this.milestones = new Milestones(api, settings);
+    events.subscribe(readOnlyPeriods::onEvent);
+  }
+
+  /**
+   * Returns the configuration of a node. The order of precedence is {@code overrides}, then {@code
+   * mesh-node.conf}, then the defaults.
+   */
+  public static Config configuration(Config overrides) {
+    return MutualTls.applyTo(
+        overrides
+            .withFallback(ConfigFactory.defaultOverrides())
+            .withFallback(ConfigFactory.parseResources("mesh-node.conf"))
+            .withFallback(ConfigFactory.defaultReference())
+            .resolve());
+  }
+
+  /**
+   * Starts a peer. Returns when its HTTP server answers; the peer may still be looking for its
+   * mesh.
+   *
+   * @param given the configuration from {@link #configuration}
+   * @throws NodeException if the configuration, the data folder or a port cannot be used
+   */
+  public static MeshNode start(Config given) {
+    return start(given, system -> {});
+  }
+
+  /**
+   * Starts a peer like {@link #start(Config)}, and runs {@code beforeJoining} when the peer can
+   * send messages but has not contacted its seeds yet.
+   */
+  public static MeshNode start(Config given, Consumer<ActorSystem<?>> beforeJoining) {
+    try {
+      MeshSettings settings = MeshSettings.of(given);
+      Config config = OwnAddress.completed(given);
+      Exposure.check(config);
+      NodeSettings nodeSettings = NodeSettings.of(config);
+      HttpSettings httpSettings = HttpSettings.of(config);
+      OpenStores.Lease store = OpenStores.acquire(settings.dataDir(), StoreSettings.of(config));
+      MeshNode node =
+          new MeshNode(
+              config,
+              nodeSettings,
+              store,
+              Peer.selfIn(store.store(), settings),
+              new MeshEvents(InstantSource.system()));
+      try {
+        node.startParts(httpSettings, beforeJoining);
+        return node;
+      } catch (RuntimeException e) {
+        node.abort();
+        throw e;
+      }
+    } catch (ConfigException | StoreException | UncheckedIOException e) {
+      throw new NodeException(e.getMessage(), e);
+    } catch (CompletionException e) {
+      throw new NodeException(Failures.describe(e), e);
+    }
+  }
+
+  /** Returns the peer in the current actor system; empty while the system is being replaced. */
+  public Optional<Mesh> mesh() {
+    return Optional.ofNullable(mesh);
+  }
+
+  /** Returns the lifecycle of the current peer; empty while the actor system is being replaced. */
+  Optional<PeerLifecycle> lifecycle() {
+    return mesh().map(present -> Peer.get(present.system()).lifecycle());
+  }
+
+  /** Returns the events that this peer has recorded, across all its actor systems. */
+  MeshEvents events() {
+    return events;
+  }
+
+  Map<Metric, Double> metrics() {
+    return NodeMetrics.of(mesh(), readOnlyPeriods, store.store());
+  }
+
+  MetricRecorder recorder() {
+    return recorder;
+  }
+
+  Milestones milestones() {
+    return milestones;
+  }
+
+  PeerId self() {
+    return self;
+  }
+
+  /** Returns why {@link #mesh} is empty. */
+  String waitReason() {
+    return waitReason;
+  }
+
+  /** Returns the address for clients, such as {@code http://127.0.0.1:7070}. */
+  public String url() {
+    return http.url();
+  }
+
+  public InetSocketAddress httpAddress() {
+    return http.address();
+  }
+
+  /** Returns a stage that completes when the node has stopped, and fails if an error stopped it. */
+  public CompletionStage<Void> ended() {
+    return ended;
+  }
+
+  /** Starts the HTTP server last, so that the peer recovers and joins while the server loads. */
+  private void startParts(HttpSettings httpSettings, Consumer<ActorSystem<?>> beforeJoining) {
+    // A peer that cannot serve clients must not join.
+    try (HttpServer.Reservation address = HttpServer.reserve(httpSettings)) {
+      recorder.start();
+      proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
+      Mesh started = startSystem(beforeJoining);
+      Config scheduler = config.withOnlyPath("pekko.scheduler.implementation");
+      http =
+          HttpServer.start(api, httpSettings, scheduler, address::close)
+              .toCompletableFuture()
+              .join();
+      watch(started);
+    }
+  }
+
+  private Mesh startSystem(Consumer<ActorSystem<?>> beforeJoining) {
+    Config own = proxy.map(RemotingProxy::innerConfig).orElse(config);
+    ActorSystem<Void> system;
+    try {
+      org.apache.pekko.actor.ActorSystem classic =
+          org.apache.pekko.actor.ActorSystem.create(
+              SYSTEM, ActorSystemSetup.create(BootstrapSetup.create(own), new EventsSetup(events)));
+      system = Adapter.toTyped(classic);
+    } catch (RuntimeException e) {
+      throw NodeException.systemFailed(config, e);
+    }
+    proxy.ifPresent(it -> it.forwardTo(system));
+    Mesh started;
+    try {
+      StoreExtension.get(system).use(store.store());
+      beforeJoining.accept(system);
+      started = Mesh.get(system);
+    } catch (RuntimeException e) {
+      system.terminate();
+      throw e;
+    }
+    self = started.self();
+    mesh = started;
+    return started;
+  }
+
+  private void watch(Mesh started) {
+    started.mustBeReplaced().thenAcceptAsync(why -> replaceSystem(started, why), lifecycle);
+    started.ready().thenAcceptAsync(milestones::onReady, lifecycle);
+    started.failed().thenAcceptAsync(this::fail, lifecycle);
+    started.left().thenRunAsync(this::hasLeft, lifecycle);
+  }
+
+  /** Terminates the actor system, then starts a new one on the same store. */
+  private void replaceSystem(Mesh old, String why) {
+    if (stopping.get() || mesh != old) {
+      return;
+    }
+    LOG.info("Replacing the actor system: {}", why);
+    events.record(self, new MeshEvent.SystemReplaced(why));
+    waitReason = "the actor system is being replaced: " + why;
+    mesh = null;
+    try {
+      SystemStop.terminate(old.system());
+      startAgain();
+    } catch (NodeException e) {
+      fail(e);
+    }
+  }
+
+  private void startAgain() {
+    if (!stopping.get()) {
+      try {
+        watch(startSystem(system -> {}));
+      } catch (RuntimeException e) {
+        fail(e);
+      }
+    }
+  }
+
+  private void hasLeft() {
+    LOG.info("This peer has left the mesh and is stopping");
+    end(null);
+  }
+
+  private void fail(Throwable cause) {
+    LOG.error("This peer is stopping because of an error: {}", Failures.describe(cause));
+    end(cause);
+  }
+
+  /**
+   * Stops the peer and returns when it has stopped. The peer hands over its leaderships, answers
+   * running requests and leaves the Pekko cluster, but it stays registered and keeps its data. With
+   * {@code mesh.node.leave-on-stop} it leaves the mesh for good first.
+   */
+  @Override
+  public void close() {
+    end(null);
+    ended.handle((done, failure) -> null).join();
+  }
+
+  /**
+   * Stops the peer as if it had crashed, without handing anything over. Returns when the peer has
+   * stopped.
+   */
+  public void abort() {
+    isAborted = true;
+    close();
+  }
+
+  /**
+   * Returns how long to wait for {@link #close} before the process is halted. Halting then is safe:
+   * the data on disk is always consistent, and the other peers know that this peer is stopping.
+   */
+  public Duration stopTimeout() {
+    return STOP_TIMEOUT.plus(settings.stopDelay());
+  }
+
+  private void end(Throwable cause) {
+    if (!stopping.getAndSet(true)) {
+      lifecycle.execute(
+          () -> {
+            shutDown(cause == null && !isAborted);
+            if (cause == null) {
+              ended.complete(null);
+            } else {
+              ended.completeExceptionally(cause);
+            }
+          });
+      lifecycle.shutdown();
+    }
+  }
+
+  private void shutDown(boolean isOrderly) {
+    CompletableFuture<?> reported =
+        isOrderly ? reportAndRunHook() : CompletableFuture.completedFuture(null);
+    recorder.stop();
+    if (settings.beforeStop().isSet()) {
+      reported.join(); // the hook may still use this peer
+    }
+    Mesh last = mesh;
+    if (last != null && isOrderly && settings.leaveOnStop()) {
+      leave(last);
+    }
+    mesh = null;
+    waitReason = "the peer is stopping";
+    CompletionStage<Void> answered =
+        http == null ? CompletableFuture.completedStage(null) : http.stop();
+    if (last != null && isAborted) {
+      last.system().terminate();
+      last.system().getWhenTerminated().toCompletableFuture().join();
+    } else if (last != null) {
+      SystemStop.shutDown(last.system(), answered);
+    }
+    answered.toCompletableFuture().join();
+    proxy.ifPresent(RemotingProxy::close);
+    reported.join();
+    store.close();
+  }
+
+  private CompletableFuture<?> reportAndRunHook() {
+    return recorder.writeLastReport().thenCompose(settings.beforeStop()::run).toCompletableFuture();
+  }
+
+  private void leave(Mesh last) {
+    LOG.info("Leaving the mesh: copying this peer's replicas to other peers");
+    try {
+      last.leave()
+          .toCompletableFuture()
+          .get(settings.leaveTimeout().toMillis(), TimeUnit.MILLISECONDS)
+          .ifPresentOrElse(
+              why -> LOG.info("Stopping without leaving the mesh: {}", why),
+              () -> LOG.info("This peer has left the mesh"));
+    } catch (TimeoutException | ExecutionException | InterruptedException e) {
+      LOG.warn(
+          "Stopping before this peer has left the mesh, after {} (mesh.node.leave-timeout)",
+          settings.leaveTimeout());
+    }
+  }
+}

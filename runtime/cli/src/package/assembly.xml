@@ -1,0 +1,17 @@
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
+  <id>package</id>
+  <formats><format>tar.gz</format></formats>
+  <files>
+    <file><source>../bin/mesh</source><outputDirectory>bin</outputDirectory><fileMode>0755</fileMode></file>
+    <!-- Users' scripts start the program by this name. Its manifest names the jars in lib. -->
+    <file><source>target/${project.artifactId}-${project.version}.jar</source><destName>mesh-runtime-${project.version}.jar</destName></file>
+    <file><source>../../LICENSE</source></file>
+  </files>
+  <fileSets>
+    <fileSet><directory>target</directory><outputDirectory>.</outputDirectory><includes><include>sbom.json</include></includes></fileSet>
+    <fileSet><directory>../../config</directory><outputDirectory>config</outputDirectory></fileSet>
+    <fileSet><directory>../docs</directory><outputDirectory>docs</outputDirectory></fileSet>
+    <fileSet><directory>src/package/completions</directory><outputDirectory>completions</outputDirectory></fileSet>
+    <fileSet><directory>target/lib</directory><outputDirectory>lib</outputDirectory></fileSet>
+  </fileSets>
+</assembly>

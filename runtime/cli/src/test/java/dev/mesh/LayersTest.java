@@ -1,0 +1,162 @@
+package dev.mesh;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.mesh.peer.PeerLifecycle;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.Stages;
+import dev.mesh.persistence.serialization.JsonValues;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.pattern.Patterns;
+
+/**
+ * Enforces the architecture: no package cycles, and modules and layers that depend downward only.
+ */
+@AnalyzeClasses(packages = "dev.mesh", importOptions = ImportOption.DoNotIncludeTests.class)
+class LayersTest {
+
+  @ArchTest
+  static final ArchRule packagesHaveNoCycles =
+      slices().assignedFrom(eachPackage()).should().beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule layersDependDownward =
+      layeredArchitecture()
+          .consideringOnlyDependenciesInLayers()
+          .layer("command line")
+          .definedBy("dev.mesh.cli..")
+          .layer("node")
+          .definedBy("dev.mesh.node..")
+          .layer("http")
+          .definedBy("dev.mesh.http..", "dev.mesh.mcp..")
+          .layer("peer")
+          .definedBy("dev.mesh", "dev.mesh.peer..")
+          .layer("decisions")
+          .definedBy("dev.mesh.decision..")
+          .layer("tasks")
+          .definedBy("dev.mesh.task..")
+          .layer("memory")
+          .definedBy("dev.mesh.memory..")
+          .layer("locks")
+          .definedBy("dev.mesh.lock..")
+          .layer("pbft")
+          .definedBy("dev.mesh.pbft..")
+          .layer("state machines")
+          .definedBy("dev.mesh.statemachine..")
+          .layer("groups")
+          .definedBy("dev.mesh.groups..")
+          .layer("persistence")
+          .definedBy("dev.mesh.persistence..")
+          .layer("protocols")
+          .definedBy("dev.mesh.protocols..")
+          .whereLayer("command line")
+          .mayNotBeAccessedByAnyLayer()
+          .whereLayer("node")
+          .mayOnlyBeAccessedByLayers("command line")
+          .whereLayer("http")
+          .mayOnlyBeAccessedByLayers("node", "command line")
+          .whereLayer("persistence")
+          .mayOnlyBeAccessedByLayers(
+              "groups",
+              "pbft",
+              "decisions",
+              "tasks",
+              "memory",
+              "locks",
+              "state machines",
+              "peer",
+              "node",
+              "command line")
+          .whereLayer("memory")
+          .mayOnlyBeAccessedByLayers("tasks", "peer", "node", "http")
+          .whereLayer("state machines")
+          .mayOnlyBeAccessedByLayers("pbft", "decisions", "locks", "peer", "node", "command line")
+          .whereLayer("pbft")
+          .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "command line")
+          .whereLayer("locks")
+          .mayOnlyBeAccessedByLayers("tasks", "memory", "peer", "node", "http", "command line")
+          .whereLayer("decisions")
+          .mayOnlyBeAccessedByLayers("peer", "node", "http")
+          .whereLayer("tasks")
+          .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "http", "command line")
+          // OpenCalls also ends HTTP requests when the peer stops; the others are plain helpers.
+          .ignoreDependency(
+              resideInAPackage("dev.mesh.http.."),
+              belongToAnyOf(OpenCalls.class, Failures.class, Stages.class))
+          .ignoreDependency(
+              resideInAPackage("dev.mesh.mcp.."),
+              belongToAnyOf(JsonValues.class, Failures.class, Stages.class));
+
+  @ArchTest
+  static final ArchRule httpUsesPublicInterfacesOnly =
+      noClasses()
+          .that()
+          .resideInAnyPackage("dev.mesh.http..", "dev.mesh.mcp..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("dev.mesh.peer..", "dev.mesh.groups..", "dev.mesh.protocols.raft..");
+
+  /**
+   * These factories need the module {@code jdk.random}, which many runtime images of Java 17 lack.
+   */
+  @ArchTest
+  static final ArchRule randomNumbersNeedNoOptionalModule =
+      noClasses()
+          .should()
+          .callMethod(RandomGenerator.class, "getDefault")
+          .orShould()
+          .callMethod(RandomGenerator.class, "of", String.class);
+
+  /**
+   * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes
+   * the future when the actor system terminates. The rule leaves out futures that only the store or
+   * the process completes.
+   */
+  @ArchTest
+  static final ArchRule everyCallEnds =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "dev.mesh.cli..",
+              "dev.mesh.node..",
+              "dev.mesh.persistence.local..",
+              "dev.mesh.persistence.store..")
+          .and()
+          .doNotBelongToAnyOf(OpenCalls.class, PeerLifecycle.class, ReplicatedLogExtension.class)
+          .and()
+          .haveSimpleNameNotStartingWith("OrderedWrites")
+          .should()
+          .callConstructor(CompletableFuture.class)
+          .orShould()
+          .dependOnClassesThat()
+          .belongToAnyOf(AskPattern.class, Patterns.class);
+
+  private static SliceAssignment eachPackage() {
+    return new SliceAssignment() {
+      @Override
+      public SliceIdentifier getIdentifierOf(JavaClass type) {
+        return SliceIdentifier.of(type.getPackageName());
+      }
+
+      @Override
+      public String getDescription() {
+        return "packages";
+      }
+    };
+  }
+}
