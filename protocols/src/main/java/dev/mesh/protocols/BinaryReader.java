@@ -29,6 +29,18 @@ public final class BinaryReader {
     this.in = source.buffer();
   }
 
+  /**
+   * Reads a value that takes all of {@code source}.
+   *
+   * @throws MalformedException if bytes are missing or left over
+   */
+  public static <T> T readWhole(Bytes source, Function<BinaryReader, T> reader) {
+    BinaryReader in = new BinaryReader(source);
+    T value = reader.apply(in);
+    in.end();
+    return value;
+  }
+
   public int u8() {
     need(Byte.BYTES);
     return in.get() & 0xFF;
@@ -86,8 +98,13 @@ public final class BinaryReader {
     return count;
   }
 
+  /** Reads 0 or 1. Any other value has a meaning that this build does not know. */
   public boolean flag() {
-    return u8() != 0;
+    int value = u8();
+    if (value > 1) {
+      throw new MalformedException("a flag has the unknown value " + value);
+    }
+    return value == 1;
   }
 
   public <T> List<T> list(Function<BinaryReader, T> reader) {
