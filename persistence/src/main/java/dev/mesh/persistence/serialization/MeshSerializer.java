@@ -26,8 +26,14 @@ import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
  * WireMessage.ToAnyMesh}.
  */
 public final class MeshSerializer extends SerializerWithStringManifest {
-  /** The format version that this program reads and writes. */
-  static final byte VERSION = 1;
+  /**
+   * The format version of messages within a mesh. It changes with the protocol version, so that no
+   * command reaches a peer that discovery has refused but whose address is still known.
+   */
+  static final byte VERSION = 2;
+
+  /** The format version of a {@link WireMessage.ToAnyMesh}, which every release must read. */
+  private static final byte ANY_MESH_VERSION = 1;
 
   private static final int MESH_ID_BYTES = 16;
   private static final int HEADER_BYTES = 1 + MESH_ID_BYTES;
@@ -69,7 +75,7 @@ public final class MeshSerializer extends SerializerWithStringManifest {
       byte[] body = mapper.writeValueAsBytes(message);
       byte[] id = HexFormat.of().parseHex(identity.meshId().value());
       byte[] envelope = new byte[HEADER_BYTES + body.length];
-      envelope[0] = VERSION;
+      envelope[0] = versionOf(message.getClass());
       System.arraycopy(id, 0, envelope, 1, MESH_ID_BYTES);
       System.arraycopy(body, 0, envelope, HEADER_BYTES, body.length);
       return envelope;
@@ -80,13 +86,13 @@ public final class MeshSerializer extends SerializerWithStringManifest {
 
   @Override
   public Object fromBinary(byte[] envelope, String manifest) throws NotSerializableException {
-    if (envelope.length < HEADER_BYTES || envelope[0] != VERSION) {
+    Class<? extends WireMessage> type = messageClass(manifest);
+    if (envelope.length < HEADER_BYTES || envelope[0] != versionOf(type)) {
       String version = envelope.length == 0 ? "none" : Integer.toString(envelope[0]);
       throw new NotSerializableException(
           "message %s has format version %s, and this peer reads %d; run the same version on both peers"
-              .formatted(manifest, version, VERSION));
+              .formatted(manifest, version, versionOf(type)));
     }
-    Class<? extends WireMessage> type = messageClass(manifest);
     if (!WireMessage.ToAnyMesh.class.isAssignableFrom(type)) {
       checkMesh(
           new MeshId(HexFormat.of().formatHex(Arrays.copyOfRange(envelope, 1, HEADER_BYTES))),
@@ -97,6 +103,10 @@ public final class MeshSerializer extends SerializerWithStringManifest {
     } catch (IOException e) {
       throw refusal("message " + manifest + " cannot be read: " + e.getMessage(), e);
     }
+  }
+
+  private static byte versionOf(Class<?> type) {
+    return WireMessage.ToAnyMesh.class.isAssignableFrom(type) ? ANY_MESH_VERSION : VERSION;
   }
 
   private void checkMesh(MeshId theirs, String manifest) throws NotSerializableException {

@@ -35,6 +35,8 @@ class MeshSerializerTest {
       Duration within)
       implements WireMessage {}
 
+  record Greeting(String text) implements WireMessage.ToAnyMesh {}
+
   record Event(PeerId peer, Map<GroupId, Bytes> parts) implements CborEvent {}
 
   private static final MeshId OURS = new MeshId("0123456789abcdef".repeat(2));
@@ -102,6 +104,17 @@ class MeshSerializerTest {
     byte[] fromMember = serializer().toBinary(MESSAGE);
     identity.set(MeshId.NONE);
     assertEquals(MESSAGE, serializer().fromBinary(fromMember, Message.class.getName()));
+  }
+
+  @Test
+  void sharesOnlyGreetingsWithTheFirstFormat() throws Exception {
+    byte[] greeting = serializer().toBinary(new Greeting("hello"));
+    assertEquals(1, greeting[0]);
+    assertEquals(
+        new Greeting("hello"), serializer().fromBinary(greeting, Greeting.class.getName()));
+    byte[] earlier = serializer().toBinary(MESSAGE);
+    earlier[0] = 1;
+    assertTrue(refusal(earlier, Message.class.getName()).contains("format version 1"));
   }
 
   @Test

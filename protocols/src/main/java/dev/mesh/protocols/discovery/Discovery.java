@@ -115,6 +115,7 @@ public final class Discovery {
   private final Contacts contacts;
   private final ClusterEntry entry;
   private final HelloRules rules;
+  private final OtherReleases otherReleases;
   private final RecentlyLogged refusals = new RecentlyLogged();
   private final List<Effect> effects = new ArrayList<>();
   private Announcement announcement;
@@ -141,6 +142,7 @@ public final class Discovery {
     this.contacts = new Contacts(self, settings.seeds(), settings.contactTimeoutMillis());
     this.entry = new ClusterEntry(self.peer(), settings, contacts);
     this.rules = new HelloRules(self, settings.meshName());
+    this.otherReleases = new OtherReleases(settings.contactTimeoutMillis());
     updateAnnouncement(announcement);
     remembered.forEach(contact -> contacts.add(contact, entry.registeredPeers()));
   }
@@ -185,6 +187,14 @@ public final class Discovery {
     return entry.status();
   }
 
+  /**
+   * Names the contacts that run a release with another protocol version, and the remedy; empty if
+   * none was heard within the contact time-out.
+   */
+  public Optional<String> otherReleases() {
+    return otherReleases.status();
+  }
+
   /** Returns all known contacts. */
   public List<Contact> contacts() {
     return contacts.known();
@@ -198,6 +208,7 @@ public final class Discovery {
   private void tick(long nowMillis) {
     tickedAtMillis = nowMillis;
     contacts.forgetSilent(nowMillis);
+    otherReleases.forgetSilent(nowMillis);
     if (entry.isSettled()) {
       random
           .sample(contacts.addresses(), DiscoverySettings.FANOUT)
@@ -234,6 +245,9 @@ public final class Discovery {
   private void receive(Hello hello, long nowMillis) {
     if (isFromSelf(hello)) {
       return;
+    }
+    if (hello.meshName().equals(settings.meshName())) {
+      otherReleases.receive(hello, nowMillis);
     }
     Optional<String> refusal = rules.findRefusal(hello, announcement.mesh());
     if (refusal.isPresent()) {

@@ -21,8 +21,11 @@ public record Hello(
     Announcement announcement,
     ClusterReport cluster,
     List<Contact> contacts) {
-  /** The version of the protocol that this release speaks. */
-  public static final int PROTOCOL_VERSION = 3;
+  /**
+   * The version of the protocol that this release speaks. Peers of different versions refuse each
+   * other, so a change needs a stop of the whole mesh. Prefer a new feature level.
+   */
+  public static final int PROTOCOL_VERSION = 4;
 
   /** The maximum number of contacts in one message. */
   public static final int MAX_CONTACTS = 32;

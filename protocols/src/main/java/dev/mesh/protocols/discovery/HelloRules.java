@@ -35,8 +35,8 @@ final class HelloRules {
     }
     if (hello.protocolVersion() != Hello.PROTOCOL_VERSION) {
       return Optional.of(
-          "it speaks protocol version %d and this peer version %d; run the same release on both"
-              .formatted(hello.protocolVersion(), Hello.PROTOCOL_VERSION));
+          "it speaks protocol version %d and this peer version %d; %s"
+              .formatted(hello.protocolVersion(), Hello.PROTOCOL_VERSION, OtherReleases.REMEDY));
     }
     if (hello.sender().peer().equals(self.peer())) {
       return Optional.of(

@@ -112,6 +112,19 @@ class DiscoveryTest {
   }
 
   @Test
+  void namesPeersOfAnotherReleaseUntilTheyAreUpgradedOrSilent() {
+    Discovery core = discovery("a", ABC);
+    core.handle(new Input.HelloReceived(1, asking("b", "mesh", 3)));
+    core.handle(new Input.HelloReceived(1, asking("c", "mesh", 3)));
+    String status = core.otherReleases().orElseThrow();
+    assertTrue(status.contains("[b, c]") && status.contains("stop all peers"), status);
+    core.handle(new Input.HelloReceived(2, hello("b", ABC, OUTSIDE)));
+    assertTrue(core.otherReleases().orElseThrow().contains("[c]"));
+    core.handle(new Input.Tick(2 + TIMEOUT_MILLIS));
+    assertEquals(Optional.empty(), core.otherReleases());
+  }
+
+  @Test
   void stopsWhenTheOthersHaveForgottenIt() {
     FoundedMesh withoutAAndB = ABC.without(peers("a", "b"));
     List<Effect> effects =

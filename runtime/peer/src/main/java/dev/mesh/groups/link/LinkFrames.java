@@ -29,7 +29,7 @@ import java.util.List;
  * </ul>
  */
 final class LinkFrames {
-  private static final byte VERSION = 2;
+  private static final byte VERSION = 3;
   private static final int MESH_ID_BYTES = 16;
   private static final int MAX_HELLO_BYTES = 256;
   private static final int HEADER_BYTES = Short.BYTES + Long.BYTES;

@@ -4,6 +4,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.discovery.Hello;
 import dev.mesh.protocols.pbft.PbftEffect;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.PbftCodec;
@@ -81,7 +82,8 @@ public final class PbftTransport implements AutoCloseable {
 
   /**
    * The first frame of each connection. Participants with different trust lists must not
-   * communicate, because they would treat each other's messages as forged.
+   * communicate, because they would treat each other's messages as forged. Nor must those with
+   * different protocol versions, because their states could differ.
    */
   final Bytes greeting;
 
@@ -108,7 +110,12 @@ public final class PbftTransport implements AutoCloseable {
       TrustList list, SigningKey key, String meshName, Optional<String> localHost) {
     this.tls = new PinnedTls(list, key);
     this.greeting =
-        Digests.of(new BinaryWriter(512).text(meshName).texts(list.identities()).done());
+        Digests.of(
+            new BinaryWriter(512)
+                .text(meshName)
+                .texts(list.identities())
+                .i32(Hello.PROTOCOL_VERSION)
+                .done());
     this.localHost = localHost;
     int count = Math.max(1, Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors() / 2));
     this.threads =
@@ -201,7 +208,7 @@ public final class PbftTransport implements AutoCloseable {
     if (warnedAbout.add(peer)) {
       LoggerFactory.getLogger(PbftTransport.class)
           .warn(
-              "{} has another trust list or mesh.name; use the same at all participants of pBFT",
+              "{} has another trust list, mesh.name or protocol version; use the same at all participants of pBFT",
               peer);
     }
   }

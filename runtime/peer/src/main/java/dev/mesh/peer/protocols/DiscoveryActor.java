@@ -243,7 +243,8 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   private Behavior<Command> handle(Discovery.Input input) {
     discovery.handle(input).forEach(this::execute);
     boolean founded = bootstrap.announcement().mesh().isPresent();
-    String latest = founded ? discovery.status() : bootstrap.status();
+    String latest =
+        discovery.otherReleases().orElse(founded ? discovery.status() : bootstrap.status());
     if (!latest.equals(status)) {
       status = latest;
       report(new Report.Waiting(status));

@@ -3,6 +3,10 @@ package dev.mesh.peer.protocols;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import com.typesafe.config.ConfigFactory;
 import dev.mesh.persistence.serialization.MeshSerializer;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.Bytes;
@@ -28,6 +32,7 @@ import dev.mesh.protocols.heartbeat.Heartbeat;
 import dev.mesh.protocols.heartbeat.Incarnation;
 import dev.mesh.protocols.overlay.Candidate;
 import dev.mesh.protocols.overlay.OverlayMessage;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -47,7 +52,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Messages between peers survive serialization, and keep to the sizes that the cores assume. */
 class WireMessagesTest {
-  static final ActorTestKit KIT = ActorTestKit.create();
+  /** The system of an application that refuses unknown fields in its own messages. */
+  static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+              "pekko.serialization.jackson.deserialization-features.FAIL_ON_UNKNOWN_PROPERTIES = on"));
+
+  private static final int ENVELOPE_BYTES = 17;
+
+  /** The fields that are maps, and not records. */
+  private static final Set<String> MAPS = Set.of("opinions", "parts");
 
   private static final PeerId A = new PeerId("a");
   private static final PeerId B = new PeerId("b");
@@ -103,6 +117,32 @@ class WireMessagesTest {
     MeshSerializer serializer = (MeshSerializer) serialization.serializerFor(message.getClass());
     byte[] bytes = serializer.toBinary(message);
     assertEquals(message, serializer.fromBinary(bytes, serializer.manifest(message)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  void skipsFieldsThatANewerBuildHasAdded(WireMessage message) throws Exception {
+    MeshSerializer serializer = (MeshSerializer) serialization().serializerFor(message.getClass());
+    byte[] bytes = serializer.toBinary(message);
+    CBORMapper cbor = new CBORMapper();
+    JsonNode body = cbor.readTree(bytes, ENVELOPE_BYTES, bytes.length - ENVELOPE_BYTES);
+    addFields(body, true);
+    ByteArrayOutputStream newer = new ByteArrayOutputStream();
+    newer.write(bytes, 0, ENVELOPE_BYTES);
+    cbor.writeValue(newer, body);
+    assertEquals(message, serializer.fromBinary(newer.toByteArray(), serializer.manifest(message)));
+  }
+
+  /** Adds a field to each record in {@code node}. */
+  private static void addFields(JsonNode node, boolean isRecord) {
+    if (node instanceof ObjectNode object) {
+      object.forEachEntry((name, field) -> addFields(field, !MAPS.contains(name)));
+      if (isRecord) {
+        object.putObject("addedLater").put("level", 2);
+      }
+    } else {
+      node.forEach(item -> addFields(item, true));
+    }
   }
 
   @Test
