@@ -24,12 +24,14 @@ import java.util.TreeMap;
  *     member that is not registered, that peer has lost its place and will be removed from the
  *     group
  * @param groups all groups by number
+ * @param levels the feature level of the mesh, and the builds of the registered peers
  */
 public record Directory(
     long version,
     int slicedGroups,
     SortedMap<PeerId, PeerEntry> peers,
-    SortedMap<GroupId, GroupEntry> groups) {
+    SortedMap<GroupId, GroupEntry> groups,
+    FeatureLevels levels) {
   /** The directory before the mesh is founded. */
   public static final Directory EMPTY =
       new Directory(0, 0, Collections.emptySortedMap(), Collections.emptySortedMap());
@@ -37,6 +39,15 @@ public record Directory(
   public Directory {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
+  }
+
+  /** Creates a directory at the base level. */
+  public Directory(
+      long version,
+      int slicedGroups,
+      SortedMap<PeerId, PeerEntry> peers,
+      SortedMap<GroupId, GroupEntry> groups) {
+    this(version, slicedGroups, peers, groups, FeatureLevels.BASE);
   }
 
   /**
@@ -94,6 +105,11 @@ public record Directory(
     return new GroupId(slicedGroups + 1);
   }
 
+  /** Returns this directory for a mesh that is founded or restored at a feature level. */
+  public Directory startingAt(int level) {
+    return new Directory(version, slicedGroups, peers, groups, FeatureLevels.at(level));
+  }
+
   public boolean isFounded() {
     return version > 0;
   }
@@ -131,7 +147,7 @@ public record Directory(
               isEmpty ? Membership.of(group.members().voters()) : members,
               group.membersIndex());
         });
-    return new Directory(version, slicedGroups, left, held);
+    return new Directory(version, slicedGroups, left, held, levels);
   }
 
   /**

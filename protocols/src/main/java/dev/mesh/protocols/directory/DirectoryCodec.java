@@ -16,6 +16,7 @@ import java.util.TreeMap;
 /**
  * Reads and writes the binary form of a {@link Directory}: the format version (1 byte), the fields
  * in order, and for peers and groups a count followed by the entries in the order of their keys.
+ * The feature levels come last, and are left out while they are {@link FeatureLevels#BASE}.
  */
 final class DirectoryCodec {
   private static final int FORMAT = 1;
@@ -34,6 +35,9 @@ final class DirectoryCodec {
     directory.peers().forEach((id, peer) -> write(id, peer, out));
     out.i32(directory.groups().size());
     directory.groups().forEach((id, group) -> write(id, group, out));
+    if (!directory.levels().equals(FeatureLevels.BASE)) {
+      directory.levels().writeTo(out);
+    }
     return out.done();
   }
 
@@ -59,11 +63,11 @@ final class DirectoryCodec {
     int format = in.u8();
     if (format != FORMAT) {
       throw new MalformedException(
-          "the directory has format %d; this version reads only format %d"
+          "the directory has format %d, and this build reads only format %d; run the build that the other peers run"
               .formatted(format, FORMAT));
     }
     try {
-      Directory directory = new Directory(in.i64(), in.i32(), peers(in), groups(in));
+      Directory directory = new Directory(in.i64(), in.i32(), peers(in), groups(in), levels(in));
       in.end();
       return directory;
     } catch (IllegalArgumentException e) {
@@ -98,5 +102,9 @@ final class DirectoryCodec {
       groups.put(id, new GroupEntry(name, members, in.i64()));
     }
     return groups;
+  }
+
+  private static FeatureLevels levels(BinaryReader in) {
+    return in.hasMore() ? FeatureLevels.readFrom(in) : FeatureLevels.BASE;
   }
 }

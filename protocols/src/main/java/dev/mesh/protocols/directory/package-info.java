@@ -14,6 +14,9 @@
  *       peers never return.
  *   <li>{@link dev.mesh.protocols.directory.FolderStamp} detects that a data folder was restored
  *       from an older copy.
+ *   <li>{@link dev.mesh.protocols.directory.FeatureLevels} says when the feature level rises in a
+ *       rolling upgrade, and {@link dev.mesh.protocols.directory.BuildReporter} is each peer's
+ *       part.
  * </ul>
  *
  * <p>All types are pure: they do no I/O and read no clock.

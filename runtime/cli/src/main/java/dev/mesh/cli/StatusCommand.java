@@ -17,6 +17,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -94,6 +95,10 @@ final class StatusCommand implements Callable<Integer> {
     if (diagnosis.isObject()) {
       status.setAll((ObjectNode) diagnosis);
     }
+    JsonNode upgrade = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/upgrade");
+    if (upgrade.isObject()) {
+      status.set("upgrade", upgrade);
+    }
     JsonNode groups = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/consensus");
     if (mesh.json()) {
       if (groups.isArray()) {
@@ -129,6 +134,9 @@ final class StatusCommand implements Callable<Integer> {
     console.print("peer    " + status.path("peer").asText());
     console.print("leader  " + TaskText.orDash(status.path("leader")));
     console.print("peers   %s up of %s".formatted(status.get("peersUp"), status.get("peers")));
+    if (status.has("upgrade")) {
+      printUpgrade(status.get("upgrade"), console);
+    }
     if (status.has("detail")) {
       console.print("detail  " + status.path("detail").asText());
     }
@@ -173,6 +181,20 @@ final class StatusCommand implements Callable<Integer> {
     }
     console.print("");
     table.lines().forEach(console::print);
+  }
+
+  /** Prints the feature level, and how many peers run each build. */
+  private static void printUpgrade(JsonNode upgrade, Console console) {
+    String hold = upgrade.path("held").asBoolean() ? ", held until 'mesh upgrade --release'" : "";
+    console.print("level   " + upgrade.path("level") + hold);
+    Map<String, Integer> counts = new TreeMap<>();
+    upgrade
+        .path("peers")
+        .forEach(it -> counts.merge(it.path("build").asText("not reported"), 1, Integer::sum));
+    List<String> builds = new ArrayList<>();
+    counts.forEach(
+        (build, count) -> builds.add(build + " (" + count + (count == 1 ? " peer)" : " peers)")));
+    console.print("builds  " + String.join(", ", builds));
   }
 
   private static String[] cells(String first, Stream<String> middle, String last) {

@@ -8,9 +8,10 @@ import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -48,6 +49,17 @@ final class NodeRegistry implements RegistryApi {
                 : id + " gets new tasks again"));
   }
 
+  @Override
+  public Directory directory() {
+    return mesh.state().directory();
+  }
+
+  @Override
+  public CompletionStage<Directory> holdLevel(boolean held) {
+    return propose(new DirectoryCommand.HoldLevel(held))
+        .thenCompose(answer -> client().latest().exceptionallyCompose(NodeRegistry::asProblem));
+  }
+
   private PeerId find(String text) {
     Set<PeerId> peers = mesh.state().directory().peers().keySet();
     List<PeerId> found = mesh.state().directory().peersCalled(text);
@@ -62,24 +74,31 @@ final class NodeRegistry implements RegistryApi {
   }
 
   private CompletionStage<Recorded> record(DirectoryCommand command, Recorded recorded) {
-    return new DirectoryClient(ReplicatedLogExtension.get(mesh.system()))
-        .propose(command)
-        .handle(
-            (answer, failure) -> {
-              if (failure != null) {
-                throw new CompletionException(NodeConsensus.problem(failure));
-              }
-              return accepted(answer, recorded);
-            });
+    return propose(command).thenApply(answer -> recorded);
   }
 
-  private static Recorded accepted(DirectoryAnswer answer, Recorded recorded) {
+  private CompletionStage<DirectoryAnswer> propose(DirectoryCommand command) {
+    return client()
+        .propose(command)
+        .exceptionallyCompose(NodeRegistry::asProblem)
+        .thenApply(NodeRegistry::accepted);
+  }
+
+  private DirectoryClient client() {
+    return new DirectoryClient(ReplicatedLogExtension.get(mesh.system()));
+  }
+
+  private static <T> CompletionStage<T> asProblem(Throwable failure) {
+    return CompletableFuture.failedStage(NodeConsensus.problem(failure));
+  }
+
+  private static DirectoryAnswer accepted(DirectoryAnswer answer) {
     answer
         .refusal()
         .ifPresent(
             why -> {
               throw new Problem(409, "conflict", why);
             });
-    return recorded;
+    return answer;
   }
 }

@@ -22,9 +22,11 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.BuildReporter;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.InitialDirectory;
@@ -78,6 +80,8 @@ final class GroupService {
   private final FoundedMesh mesh;
   private final ClusterMembership members;
   private final ActorSystem<?> system;
+  private final FeatureGate gate;
+  private final BuildReporter reporter;
   private final Runnable onDirectoryChanged;
   private final ReplicaHost replicaHost;
   private final CompletableFuture<ActorRef<ReplicaManager.Command>> manager;
@@ -100,6 +104,8 @@ final class GroupService {
     this.metadata = PeerMetadata.in(store);
     this.mesh = environment.mesh();
     this.members = environment.members();
+    this.gate = FeatureGate.get(system);
+    this.reporter = new BuildReporter(peer.id(), gate.build());
     this.onDirectoryChanged = onDirectoryChanged;
     this.replicaHost = new ReplicaHost(peer, lifecycle, tasks, CommitSignals.get(system));
     this.manager = OpenCalls.get(system).open((why, uncertain) -> new IllegalStateException(why));
@@ -110,11 +116,12 @@ final class GroupService {
    * the replica manager.
    *
    * @throws IllegalStateException if the configured number of groups differs from the number in the
-   *     mesh
+   *     mesh, or if this build does not support the mesh's feature level
    */
   void start(ActorContext<?> guardian) {
     Directory latest = metadata.directory().orElseGet(this::initialDirectory);
     checkNumberOfGroups(latest);
+    checkLevel(latest);
     Directory known = latest.afterLossOf(mesh.forgotten());
     publish(known);
     admission = new PeerAdmission(peer.id(), mesh, metadata.stamp(), known);
@@ -133,6 +140,13 @@ final class GroupService {
     guardian.spawn(
         ProtocolActors.restarting(FolderStampActor.create(stampEnvironment())),
         "stamps",
+        ReplicaManager.dispatcher());
+    guardian.spawn(
+        ProtocolActors.restarting(
+            BuildReportActor.create(
+                new BuildReportActor.Environment(
+                    reporter, peer.updates(), metadata, this::propose))),
+        "build-reports",
         ReplicaManager.dispatcher());
     guardian.spawn(
         ProtocolActors.restarting(
@@ -300,7 +314,8 @@ final class GroupService {
   /** Returns the directory with which all founders start. */
   private Directory initialDirectory() {
     return InitialDirectory.directory(
-        mesh.founders().members(), settings.replication().group().groups());
+            mesh.founders().members(), settings.replication().group().groups())
+        .startingAt(gate.build().minLevel());
   }
 
   /** Returns the peers to compare directories with: registered ones and other contacts. */
@@ -319,6 +334,7 @@ final class GroupService {
    */
   private void updateDirectory(Directory latest) {
     checkNumberOfGroups(latest);
+    checkLevel(latest);
     metadata.save(latest);
     Directory remaining = latest.afterLossOf(mesh.forgotten());
     if (!remaining.peers().equals(latest.peers())) {
@@ -333,6 +349,7 @@ final class GroupService {
 
   private void publish(Directory latest) {
     Directory before = state.directory();
+    gate.updateLevel(latest.levels().current());
     peer.updates().publish(new DirectoryChanged(latest));
     if (before.isFounded()) {
       difference(latest, before).forEach(id -> peer.record(new MeshEvent.PeerRegistered(id)));
@@ -367,6 +384,13 @@ final class GroupService {
       throw new IllegalStateException(
           "mesh.replication.groups = %d at this peer, but the mesh was founded with %d; set it to %d"
               .formatted(here, inTheMesh, inTheMesh));
+    }
+  }
+
+  private void checkLevel(Directory directory) {
+    Optional<String> objection = reporter.objection(directory, metadata.promisedLevel());
+    if (objection.isPresent()) {
+      throw new IllegalStateException(objection.get());
     }
   }
 }

@@ -5,6 +5,7 @@ import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.persistence.machine.CompositeMachine;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.DirectoryMachine;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.machine.journal.JournalMachine;
 import dev.mesh.persistence.machine.memory.MemoryMachine;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
@@ -83,7 +84,9 @@ final class PeerMachines implements StateMachineFactory {
       return InMemoryMachine.open(store, group, machine, queries);
     }
     // Each of the other groups holds a part of the journal and of the shared memory.
-    return CompositeMachine.open(
-        store, group, queries, List.of(JournalMachine::new, MemoryMachine::new));
+    return FeatureGate.get(system)
+        .extend(
+            CompositeMachine.open(
+                store, group, queries, List.of(JournalMachine::new, MemoryMachine::new)));
   }
 }

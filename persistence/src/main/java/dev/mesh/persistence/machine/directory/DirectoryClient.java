@@ -37,4 +37,12 @@ public final class DirectoryClient {
         .query(GroupId.META, 0, new DirectoryQuery(version).encode())
         .thenApply(DirectoryQuery::decodeAnswer);
   }
+
+  /** Reads a directory with all changes that were acknowledged before this call. */
+  public CompletionStage<Directory> latest() {
+    ReplicatedLog log = logs.log();
+    return log.readIndex(GroupId.META)
+        .thenCompose(index -> log.query(GroupId.META, index, new DirectoryQuery(0).encode()))
+        .thenApply(answer -> DirectoryQuery.decodeAnswer(answer).orElse(Directory.EMPTY));
+  }
 }

@@ -6,7 +6,10 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.ArrayList;
 import java.util.List;
@@ -160,10 +163,34 @@ public sealed interface DirectoryCommand {
   }
 
   /**
+   * Records the build of a peer, and its confirmation of a raise of the feature level. Refused if
+   * the peer is not registered.
+   */
+  record ReportBuild(FeatureLevels.Report report) implements DirectoryCommand {
+    static final int KIND = 10;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      report.build().writeTo(out.u8(KIND).text(report.peer().value()));
+      out.i64(report.confirmedRound());
+    }
+  }
+
+  /** Keeps the feature level from rising, or lets it rise again. */
+  record HoldLevel(boolean held) implements DirectoryCommand {
+    static final int KIND = 11;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).u8(held ? 1 : 0);
+    }
+  }
+
+  /**
    * Decodes a command.
    *
    * @throws MalformedException if the command is damaged
-   * @throws IllegalStateException if this version does not know the format or kind
+   * @throws UnreadableCommandException if this version does not know the format or kind
    */
   static DirectoryCommand decode(Bytes command) {
     BinaryReader in = new BinaryReader(command);
@@ -185,13 +212,17 @@ public sealed interface DirectoryCommand {
       case FoundMesh.KIND -> new FoundMesh(Directory.fromBytes(in.bytes()));
       case Register.KIND -> new Register(new PeerId(in.text()), in.text(), in.text());
       case Leave.KIND -> new Leave(new PeerId(in.text()));
-      case Drain.KIND -> new Drain(new PeerId(in.text()), in.u8() != 0);
+      case Drain.KIND -> new Drain(new PeerId(in.text()), in.flag());
       case Remove.KIND -> new Remove(new PeerId(in.text()));
       case MembersChanged.KIND ->
           new MembersChanged(new GroupId(in.i32()), Membership.readFrom(in), in.i64());
       case CreateGroup.KIND -> new CreateGroup(in.text());
       case Stamp.KIND -> new Stamp(new PeerId(in.text()), in.i64());
       case Forget.KIND -> new Forget(peers(in));
+      case ReportBuild.KIND ->
+          new ReportBuild(
+              new FeatureLevels.Report(new PeerId(in.text()), Build.readFrom(in), in.i64()));
+      case HoldLevel.KIND -> new HoldLevel(in.flag());
       default -> throw unknown("kind " + kind);
     };
   }
@@ -204,9 +235,7 @@ public sealed interface DirectoryCommand {
     return peers;
   }
 
-  private static IllegalStateException unknown(String what) {
-    return new IllegalStateException(
-        "a command of the directory has the unknown %s; run the version that the other peers run"
-            .formatted(what));
+  private static UnreadableCommandException unknown(String what) {
+    return new UnreadableCommandException("a command of the directory has the unknown " + what);
   }
 }

@@ -5,7 +5,6 @@ import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.SnapshotWriter;
 import dev.mesh.persistence.machine.StoredMachine;
 import dev.mesh.persistence.store.Store;
-import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
@@ -59,20 +58,12 @@ public final class DirectoryMachine extends StoredMachine {
     Directory next = directory;
     List<Bytes> answers = new ArrayList<>(commands.size());
     for (Bytes command : commands) {
-      DirectoryRules.Outcome outcome = apply(command, next);
+      DirectoryRules.Outcome outcome = DirectoryRules.apply(DirectoryCommand.decode(command), next);
       next = outcome.directory();
       answers.add(outcome.answer().encode());
     }
     commit(index, next);
     return answers;
-  }
-
-  private static DirectoryRules.Outcome apply(Bytes command, Directory now) {
-    try {
-      return DirectoryRules.apply(DirectoryCommand.decode(command), now);
-    } catch (MalformedException e) {
-      return DirectoryRules.refused(now, "the command is damaged: " + e.getMessage());
-    }
   }
 
   private void commit(long index, Directory next) {

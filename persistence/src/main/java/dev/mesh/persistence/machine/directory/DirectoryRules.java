@@ -6,6 +6,7 @@ import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
+import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.directory.ForgetImpact;
 import dev.mesh.protocols.directory.ReplicaPlacement;
 import dev.mesh.protocols.directory.Ring;
@@ -59,6 +60,10 @@ final class DirectoryRules {
       return membersChanged(it, now);
     } else if (command instanceof DirectoryCommand.CreateGroup it) {
       return createGroup(it, now);
+    } else if (command instanceof DirectoryCommand.ReportBuild it) {
+      return reportBuild(it.report(), now);
+    } else if (command instanceof DirectoryCommand.HoldLevel it) {
+      return put(now.levels().withHold(it.held(), now.peers().keySet()), now);
     }
     throw new IllegalStateException("no rule for " + command);
   }
@@ -78,7 +83,8 @@ final class DirectoryRules {
           "a mesh cannot be founded with %d peers, %d sliced groups and the groups %s"
               .formatted(first.peers().size(), first.slicedGroups(), first.groups().keySet()));
     }
-    return done(new Directory(1, first.slicedGroups(), first.peers(), first.groups()));
+    return done(
+        new Directory(1, first.slicedGroups(), first.peers(), first.groups(), first.levels()));
   }
 
   private static boolean isValidStart(Directory first) {
@@ -268,9 +274,24 @@ final class DirectoryRules {
     return done(next(now, now.peers(), groups));
   }
 
+  private static Outcome reportBuild(FeatureLevels.Report report, Directory now) {
+    return now.peers().containsKey(report.peer())
+        ? put(now.levels().afterReport(report, now.peers().keySet()), now)
+        : unknownPeer(report.peer(), now);
+  }
+
+  private static Outcome put(FeatureLevels levels, Directory now) {
+    return levels.equals(now.levels())
+        ? done(now)
+        : done(
+            new Directory(
+                now.version() + 1, now.slicedGroups(), now.peers(), now.groups(), levels));
+  }
+
   private static Directory next(
       Directory now, SortedMap<PeerId, PeerEntry> peers, SortedMap<GroupId, GroupEntry> groups) {
-    return new Directory(now.version() + 1, now.slicedGroups(), peers, groups);
+    FeatureLevels levels = now.levels().withPeers(peers.keySet());
+    return new Directory(now.version() + 1, now.slicedGroups(), peers, groups, levels);
   }
 
   private static Outcome done(Directory directory) {
@@ -278,7 +299,7 @@ final class DirectoryRules {
         directory, new DirectoryAnswer(directory.version(), Optional.empty(), Optional.empty()));
   }
 
-  static Outcome refused(Directory now, String why) {
+  private static Outcome refused(Directory now, String why) {
     return new Outcome(now, new DirectoryAnswer(now.version(), Optional.empty(), Optional.of(why)));
   }
 }

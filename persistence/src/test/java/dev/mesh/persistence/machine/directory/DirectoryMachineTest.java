@@ -9,13 +9,17 @@ import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotWriter;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
+import dev.mesh.protocols.directory.FeatureLevels.Report;
 import dev.mesh.protocols.raft.log.Membership;
 import java.nio.file.Path;
 import java.util.List;
@@ -262,18 +266,48 @@ class DirectoryMachineTest {
   }
 
   @Test
-  void answersDamagedCommandsAndStopsAtUnknownOnes() {
+  void stopsAtCommandsThatItCannotReadInFull() {
     Bytes whole = new DirectoryCommand.Register(A, "there:1", "north").encode();
     for (int length = 0; length < whole.length(); length++) {
-      Bytes answer = machine.apply(length + 1, List.of(whole.slice(0, length))).get(0);
-      assertTrue(DirectoryAnswer.decode(answer).refusal().orElse("").contains("damaged"));
+      List<Bytes> cut = List.of(whole.slice(0, length));
+      assertThrows(MalformedException.class, () -> open(store).apply(1, cut));
     }
     byte[] unknownFormat = whole.toArray();
     unknownFormat[0] = 9;
     long next = machine.appliedIndex() + 1;
     List<Bytes> unknown = List.of(Bytes.wrap(unknownFormat));
-    assertThrows(IllegalStateException.class, () -> machine.apply(next, unknown));
+    assertThrows(UnreadableCommandException.class, () -> machine.apply(next, unknown));
     assertThrows(IllegalStateException.class, () -> machine.apply(next, List.of(whole)));
+  }
+
+  @Test
+  void raisesTheLevelWhenTheLastPeerThatHoldsItBackIsGone() {
+    apply(foundMesh(A, B));
+    apply(new DirectoryCommand.Register(C, "there:1", "north"));
+    assertRefused(report(new PeerId("stranger")), "not one of the peers");
+    assertDoneOnce(new DirectoryCommand.HoldLevel(true));
+    assertDoneOnce(report(A));
+    assertDoneOnce(report(B));
+    assertDoneOnce(new DirectoryCommand.HoldLevel(false));
+    assertEquals(1, machine.directory().levels().raise().target(), "c has not reported");
+    apply(new DirectoryCommand.Remove(C));
+    assertDoneOnce(report(A));
+    assertEquals(1, machine.directory().levels().current());
+    assertDoneOnce(report(B));
+    assertEquals(2, machine.directory().levels().current());
+  }
+
+  /** Returns the report of a build with level 2, which confirms any raise under way. */
+  private DirectoryCommand report(PeerId peer) {
+    long round = machine.directory().levels().raise().round();
+    return new DirectoryCommand.ReportBuild(new Report(peer, new Build("2.0", 1, 2), round));
+  }
+
+  @Test
+  void foundsARestoredMeshAtItsLevel() {
+    apply(new DirectoryCommand.FoundMesh(initial(2, A).startingAt(3)));
+    apply(new DirectoryCommand.CreateGroup("g"));
+    assertEquals(3, machine.directory().levels().current());
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.discovery.FoundedMesh;
@@ -35,6 +36,7 @@ public final class PeerMetadata {
   private static final String DIRECTORY = "directory";
   private static final String INCARNATION = "incarnation";
   private static final String STAMP = "stamp";
+  private static final String PROMISED_LEVEL = "promised-level";
   private static final String PLACE_LOST = "place-lost";
 
   private final Store store;
@@ -65,7 +67,7 @@ public final class PeerMetadata {
   private void becomeNewcomer(String why) {
     Batch erasure = new Batch();
     HeldReplicas.eraseAll(erasure);
-    identity.forgetPeer(List.of(PROMISE, DIRECTORY, STAMP, PLACE_LOST), erasure);
+    identity.forgetPeer(List.of(PROMISE, DIRECTORY, STAMP, PROMISED_LEVEL, PLACE_LOST), erasure);
     LOG.warn(
         "This peer has erased its replicas and takes a new id: {}. It fetches its state from the"
             + " others",
@@ -97,6 +99,15 @@ public final class PeerMetadata {
 
   public void saveStamp(long stamp) {
     put(STAMP, stamp);
+  }
+
+  /** Returns the feature level that a build must support to run on this folder. */
+  public int promisedLevel() {
+    return (int) Math.max(Build.BASE_LEVEL, number(PROMISED_LEVEL));
+  }
+
+  public void savePromisedLevel(int level) {
+    put(PROMISED_LEVEL, level);
   }
 
   Optional<FoundingSet> promise() {

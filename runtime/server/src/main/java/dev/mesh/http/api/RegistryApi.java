@@ -1,5 +1,6 @@
 package dev.mesh.http.api;
 
+import dev.mesh.protocols.directory.Directory;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -21,6 +22,15 @@ public interface RegistryApi {
    * @param peer the peer's id, or its name if no other peer has the same name
    */
   CompletionStage<Recorded> drain(String peer, boolean drained);
+
+  /** Returns the latest directory that this peer knows. */
+  Directory directory();
+
+  /**
+   * Keeps the feature level from rising, or lets it rise again. The stage completes with a
+   * directory that contains the change.
+   */
+  CompletionStage<Directory> holdLevel(boolean held);
 
   /**
    * The peer's new state in the registry.

@@ -1,0 +1,159 @@
+package dev.mesh.protocols.directory;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.PeerId;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The feature level of a mesh, and the rule that raises it. A level names the commands, messages
+ * and stored formats that peers may use. A new {@link Build} behaves like the old one until the
+ * level rises, so peers can be upgraded one by one. Part of the {@link Directory}; immutable.
+ *
+ * <p>The level never falls. It rises in two phases, because a peer may go back to its old build
+ * just after it has reported the new one:
+ *
+ * <ol>
+ *   <li>A {@link Raise} begins when the builds of all registered peers support a higher level, and
+ *       no operator holds the level.
+ *   <li>Each peer writes the higher level to its data folder and then confirms the raise ({@link
+ *       BuildReporter}). A build without that level refuses such a folder. The last confirmation
+ *       raises the level.
+ * </ol>
+ *
+ * <p>A hold, a new peer or the report of an older build ends a raise that is under way. A
+ * registered peer that is down cannot confirm, so the level waits for it.
+ *
+ * @param current the committed level
+ * @param held whether an operator keeps the level from rising
+ * @param builds the build that each registered peer has last reported
+ */
+public record FeatureLevels(
+    int current, boolean held, SortedMap<PeerId, Build> builds, Raise raise) {
+  /** The state of a mesh at the base level, before any peer has reported its build. */
+  public static final FeatureLevels BASE = at(Build.BASE_LEVEL);
+
+  public FeatureLevels {
+    builds = Collections.unmodifiableSortedMap(new TreeMap<>(builds));
+    if (current < Build.BASE_LEVEL || raise.target() < current) {
+      throw new IllegalArgumentException(
+          "feature level %d cannot rise to %d".formatted(current, raise.target()));
+    }
+  }
+
+  /**
+   * An attempt to raise the level.
+   *
+   * @param round grows with each new target, so that a late confirmation counts for no later raise
+   * @param target equals the current level if no raise is under way
+   * @param confirmed the peers that have written {@code target} to their folders in this round
+   */
+  public record Raise(long round, int target, SortedSet<PeerId> confirmed) {
+    public Raise {
+      confirmed = Collections.unmodifiableSortedSet(new TreeSet<>(confirmed));
+    }
+
+    private static Raise unconfirmed(long round, int target) {
+      return new Raise(round, target, Collections.emptySortedSet());
+    }
+  }
+
+  /**
+   * A peer's statement of its build.
+   *
+   * @param confirmedRound the round of the raise that the peer confirms, or {@link #NO_ROUND}
+   */
+  public record Report(PeerId peer, Build build, long confirmedRound) {
+    public static final long NO_ROUND = -1;
+  }
+
+  /** Returns the state of a mesh that is founded or restored at a level. */
+  public static FeatureLevels at(int level) {
+    return new FeatureLevels(
+        level, false, Collections.emptySortedMap(), Raise.unconfirmed(0, level));
+  }
+
+  public boolean isRising() {
+    return raise.target() > current;
+  }
+
+  /**
+   * Returns the state after a report. Ignores a build that does not support the current level: such
+   * a report is a late one, from an earlier run of the peer.
+   */
+  public FeatureLevels afterReport(Report report, Set<PeerId> registered) {
+    if (!report.build().supports(current)) {
+      return this;
+    }
+    SortedMap<PeerId, Build> reported = new TreeMap<>(builds);
+    reported.put(report.peer(), report.build());
+    SortedSet<PeerId> confirmed = new TreeSet<>(raise.confirmed());
+    if (isRising() && report.confirmedRound() == raise.round()) {
+      confirmed.add(report.peer());
+    }
+    Raise next = new Raise(raise.round(), raise.target(), confirmed);
+    return new FeatureLevels(current, held, reported, next).withPeers(registered);
+  }
+
+  /** Returns the state after an operator has held the level, or released it. */
+  public FeatureLevels withHold(boolean isHeld, Set<PeerId> registered) {
+    return new FeatureLevels(current, isHeld, builds, raise).withPeers(registered);
+  }
+
+  /** Returns the state for these registered peers: begins, ends or completes a raise. */
+  public FeatureLevels withPeers(Set<PeerId> registered) {
+    SortedMap<PeerId, Build> reported = new TreeMap<>(builds);
+    reported.keySet().retainAll(registered);
+    int target = held ? current : commonLevel(registered);
+    if (target != raise.target()) {
+      return new FeatureLevels(
+          current, held, reported, Raise.unconfirmed(raise.round() + 1, target));
+    } else if (raise.confirmed().containsAll(registered)) {
+      return new FeatureLevels(target, held, reported, Raise.unconfirmed(raise.round(), target));
+    }
+    SortedSet<PeerId> confirmed = new TreeSet<>(raise.confirmed());
+    confirmed.retainAll(registered);
+    return new FeatureLevels(current, held, reported, new Raise(raise.round(), target, confirmed));
+  }
+
+  /** Returns the highest level that all registered peers support, by their reports. */
+  public int commonLevel(Set<PeerId> registered) {
+    return registered.stream().mapToInt(this::maxLevelOf).min().orElse(current);
+  }
+
+  /** Returns the registered peers whose builds keep the level below that of the newest build. */
+  public List<PeerId> behind(Set<PeerId> registered) {
+    int highest = registered.stream().mapToInt(this::maxLevelOf).max().orElse(current);
+    return registered.stream().filter(peer -> maxLevelOf(peer) < highest).sorted().toList();
+  }
+
+  private int maxLevelOf(PeerId peer) {
+    Build build = builds.get(peer);
+    return build == null ? current : build.maxLevel();
+  }
+
+  void writeTo(BinaryWriter out) {
+    out.i32(current).u8(held ? 1 : 0).i32(builds.size());
+    builds.forEach((peer, build) -> build.writeTo(out.text(peer.value())));
+    out.i64(raise.round()).i32(raise.target());
+    out.texts(raise.confirmed().stream().map(PeerId::value).toList());
+  }
+
+  static FeatureLevels readFrom(BinaryReader in) {
+    int current = in.i32();
+    boolean held = in.flag();
+    SortedMap<PeerId, Build> builds = new TreeMap<>();
+    for (int left = in.count(); left > 0; left--) {
+      builds.put(new PeerId(in.text()), Build.readFrom(in));
+    }
+    Raise raise =
+        new Raise(in.i64(), in.i32(), new TreeSet<>(in.list(it -> new PeerId(it.text()))));
+    return new FeatureLevels(current, held, builds, raise);
+  }
+}
