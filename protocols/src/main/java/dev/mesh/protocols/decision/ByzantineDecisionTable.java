@@ -5,8 +5,6 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.decision.DecisionAnswer.Reason;
-import dev.mesh.protocols.decision.DecisionAnswer.Refused;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import java.util.LinkedHashMap;
@@ -73,9 +71,7 @@ public final class ByzantineDecisionTable {
     } else if (!kept.containsKey(command.id())) {
       return DecisionAnswer.notFound(command.id());
     } else if (command instanceof DecisionCommand.Vote it && !it.voter().equals(signer.value())) {
-      return new Refused(
-          Reason.NOT_A_VOTER,
-          "with pBFT, '" + signer + "' can cast only its own vote; vote at the voter's peer");
+      return DecisionRefusal.VOTE_FOR_ANOTHER.with(signer.value());
     }
     Decision before = decision(command.id());
     if (!(command instanceof DecisionCommand.Vote) && !second(signer, before, command)) {
@@ -112,19 +108,11 @@ public final class ByzantineDecisionTable {
       return table.find(motion.id());
     } else if (!isWellFormed(motion)
         || motion.proposedAtMillis() <= droppedUpToMillis.getOrDefault(proposer, -1L)) {
-      return new Refused(
-          Reason.CONFLICT,
-          "the motion is malformed or out of date; check this peer's clock, and propose again");
+      return DecisionRefusal.MALFORMED_OR_OLD.with();
     } else if (motion.type().isPresent() && canBeCarriedByLiars(motion)) {
-      return new Refused(
-          Reason.CONFLICT,
-          "a motion with a type must need the approval of "
-              + group.weakQuorum()
-              + " replicas; name more replicas as voters, or raise the threshold");
+      return DecisionRefusal.TOO_FEW_REPLICAS.with(group.weakQuorum());
     } else if (!makeRoom(proposer, bytes)) {
-      return new Refused(
-          Reason.TOO_MUCH,
-          "'" + proposer + "' has too many open decisions; propose again when some have ended");
+      return DecisionRefusal.SHARE_FULL.with(proposer);
     }
     DecisionAnswer answer = table.apply(new DecisionCommand.Propose(motion));
     if (answer instanceof DecisionAnswer.Found) {
@@ -226,5 +214,6 @@ public final class ByzantineDecisionTable {
     droppedUpToMillis.clear();
     in.list(from -> Map.entry(from.text(), from.i64()))
         .forEach(it -> droppedUpToMillis.put(it.getKey(), it.getValue()));
+    in.end();
   }
 }

@@ -2,14 +2,13 @@ package dev.mesh.protocols.decision;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import dev.mesh.protocols.Spelling;
-import dev.mesh.protocols.decision.DecisionAnswer.Reason;
 import dev.mesh.protocols.decision.DecisionAnswer.Refused;
-import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A motion with its votes. The outcome is reached as soon as it is certain, and never changes.
@@ -61,27 +60,18 @@ public record Decision(
    */
   Optional<Refused> refusal(String voter, boolean approves, long nowMillis) {
     if (!motion.voters().contains(voter)) {
-      return refuse(
-          Reason.NOT_A_VOTER,
-          "'%s' may not vote on decision '%s'; %s"
-              .formatted(voter, id(), Spelling.remedy(voter, motion.voters())));
+      List<String> values =
+          Stream.concat(Stream.of(voter, id()), motion.voters().stream()).toList();
+      return Optional.of(new Refused(DecisionRefusal.NOT_AMONG_VOTERS, values));
     } else if (votes.getOrDefault(voter, approves) != approves) {
-      return refuse(
-          Reason.CONFLICT,
-          "'%s' has voted %s decision '%s' already, and a vote cannot be changed"
-              .formatted(voter, approves ? "against" : "for", id()));
+      DecisionRefusal code =
+          approves ? DecisionRefusal.HAS_VOTED_AGAINST : DecisionRefusal.HAS_VOTED_FOR;
+      return Optional.of(code.with(voter, id()));
     } else if (!votes.containsKey(voter)
         && (status == Status.EXPIRED || nowMillis >= motion.deadlineMillis())) {
-      return refuse(
-          Reason.CONFLICT,
-          "the deadline of decision '%s', %s, has passed"
-              .formatted(id(), Instant.ofEpochMilli(motion.deadlineMillis())));
+      return Optional.of(DecisionRefusal.DEADLINE_PASSED.with(id(), motion.deadlineMillis()));
     }
     return Optional.empty();
-  }
-
-  private static Optional<Refused> refuse(Reason reason, String message) {
-    return Optional.of(new Refused(reason, message));
   }
 
   /** Adds votes. Only the first vote of each voter counts. */

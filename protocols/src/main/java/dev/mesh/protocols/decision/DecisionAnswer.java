@@ -3,16 +3,30 @@ package dev.mesh.protocols.decision;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.util.List;
 
 /** The answer to a proposal, a vote, or a question about a decision. */
 public sealed interface DecisionAnswer {
   /** The decision after the call. */
   record Found(Decision decision) implements DecisionAnswer {}
 
-  /** The call has changed nothing. */
-  record Refused(Reason reason, String message) implements DecisionAnswer {}
+  /**
+   * The call has changed nothing.
+   *
+   * @param values the names and numbers that the wording of the code needs
+   */
+  record Refused(DecisionRefusal code, List<String> values) implements DecisionAnswer {
+    public Reason reason() {
+      return code.reason();
+    }
 
-  /** The reasons for a refusal. The order of the constants is part of the binary form. */
+    /** Returns the refusal in words. */
+    public String message() {
+      return code.message(values);
+    }
+  }
+
+  /** The kinds of refusals that callers tell apart. */
   enum Reason {
     NOT_FOUND,
     NOT_A_VOTER,
@@ -27,8 +41,7 @@ public sealed interface DecisionAnswer {
   }
 
   static DecisionAnswer notFound(String id) {
-    return new Refused(
-        Reason.NOT_FOUND, "there is no decision '%.100s', or it is no longer kept".formatted(id));
+    return DecisionRefusal.NO_SUCH_DECISION.with(id.substring(0, Math.min(id.length(), 100)));
   }
 
   default Bytes toBytes() {
@@ -36,7 +49,7 @@ public sealed interface DecisionAnswer {
     if (this instanceof Found it) {
       it.decision.writeTo(out.flag(true));
     } else if (this instanceof Refused it) {
-      out.flag(false).constant(it.reason).text(it.message);
+      out.flag(false).constant(it.code).texts(it.values);
     }
     return out.done();
   }
@@ -45,6 +58,6 @@ public sealed interface DecisionAnswer {
     BinaryReader in = new BinaryReader(bytes);
     return in.flag()
         ? new Found(Decision.readFrom(in))
-        : new Refused(in.constant(Reason.values()), in.text());
+        : new Refused(in.constant(DecisionRefusal.values()), in.texts());
   }
 }

@@ -45,8 +45,16 @@ public sealed interface DecisionCommand {
     return out.done();
   }
 
+  /**
+   * Reads a command.
+   *
+   * @throws BinaryReader.MalformedException if this build cannot read the command in full
+   */
   static DecisionCommand fromBytes(Bytes bytes) {
-    BinaryReader in = new BinaryReader(bytes);
+    return BinaryReader.readWhole(bytes, DecisionCommand::readFrom);
+  }
+
+  private static DecisionCommand readFrom(BinaryReader in) {
     int kind = in.u8();
     return switch (kind) {
       case PROPOSE -> new Propose(Motion.readFrom(in));

@@ -4,7 +4,6 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.decision.DecisionAnswer.Found;
-import dev.mesh.protocols.decision.DecisionAnswer.Reason;
 import dev.mesh.protocols.decision.DecisionAnswer.Refused;
 import java.util.List;
 import java.util.Map;
@@ -56,10 +55,7 @@ public final class DecisionTable {
     }
     while (decisions.all().size() >= MAX_DECISIONS || bytes + size > MAX_BYTES) {
       if (!dropOldestFinished()) {
-        return new Refused(
-            Reason.TOO_MUCH,
-            "%d decisions are open; propose again when some have ended"
-                .formatted(unfinished.size()));
+        return DecisionRefusal.TABLE_FULL.with(unfinished.size());
       }
     }
     bytes += size;
@@ -70,11 +66,7 @@ public final class DecisionTable {
   public static Optional<Refused> sizeRefusal(Motion motion) {
     return motion.bytes() <= MAX_MOTION_BYTES
         ? Optional.empty()
-        : Optional.of(
-            new Refused(
-                Reason.TOO_LARGE,
-                "the proposal has %d bytes, more than %d; store its body elsewhere and propose the name"
-                    .formatted(motion.bytes(), MAX_MOTION_BYTES)));
+        : Optional.of(DecisionRefusal.MOTION_TOO_LARGE.with(motion.bytes(), MAX_MOTION_BYTES));
   }
 
   private boolean dropOldestFinished() {
@@ -92,9 +84,7 @@ public final class DecisionTable {
   private static DecisionAnswer repeat(Decision known, Motion motion) {
     return known.motion().isRepeatedBy(motion)
         ? new Found(known)
-        : new Refused(
-            Reason.CONFLICT,
-            "another decision has the id '%s'; choose another id".formatted(motion.id()));
+        : DecisionRefusal.ID_TAKEN.with(motion.id());
   }
 
   private DecisionAnswer vote(Decision decision, DecisionCommand.Vote vote) {
@@ -167,6 +157,7 @@ public final class DecisionTable {
     DecisionTable table = new DecisionTable();
     table.bytes = in.i64();
     table.decisions.readFrom(in);
+    in.end();
     table.decisions.all().forEach(table::track);
     return table;
   }

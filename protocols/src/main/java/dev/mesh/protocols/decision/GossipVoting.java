@@ -4,7 +4,6 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.decision.DecisionAnswer.Reason;
 import dev.mesh.protocols.decision.DecisionAnswer.Refused;
 import dev.mesh.protocols.gossip.EntryLimits;
 import java.util.List;
@@ -67,15 +66,9 @@ public final class GossipVoting {
   public DecisionAnswer propose(Tally first, int peers) {
     int bytes = first.toBytes().length();
     if (bytes > MAX_TALLY_BYTES) {
-      return new Refused(
-          Reason.TOO_LARGE,
-          "the proposal has %d bytes with its voters, and gossip carries %d; use the protocol raft"
-              .formatted(bytes, MAX_TALLY_BYTES));
+      return DecisionRefusal.TOO_LARGE_FOR_GOSSIP.with(bytes, MAX_TALLY_BYTES);
     } else if ((tallies.size() + 1) * peers > MAX_TALLIES) {
-      return new Refused(
-          Reason.TOO_MUCH,
-          "gossip keeps %d decisions already; try again later, or use the protocol raft"
-              .formatted(tallies.size()));
+      return DecisionRefusal.GOSSIP_FULL.with(tallies.size());
     }
     store(first);
     return find(first.decision().id());

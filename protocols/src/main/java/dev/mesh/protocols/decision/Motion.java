@@ -2,6 +2,7 @@ package dev.mesh.protocols.decision;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,6 +23,8 @@ public record Motion(
     long proposedAtMillis,
     long deadlineMillis) {
   private static final double HUNDRED = 100;
+  private static final int FIXED_BYTES = 29;
+  private static final int BYTES_PER_TEXT = 4;
 
   public Motion {
     voters = List.copyOf(voters);
@@ -64,10 +67,16 @@ public record Motion(
         in.i64());
   }
 
-  /** Returns the size of the binary form. */
+  /**
+   * Returns the size that counts towards the limits of a table. The size decides which decisions a
+   * replica drops, so the formula stays as it is when the binary form changes.
+   */
   int bytes() {
-    BinaryWriter out = new BinaryWriter(256);
-    writeTo(out);
-    return out.length();
+    int sum = FIXED_BYTES + bytesOf(id) + bytesOf(body) + type.map(Motion::bytesOf).orElse(0);
+    return sum + voters.stream().mapToInt(Motion::bytesOf).sum();
+  }
+
+  private static int bytesOf(String text) {
+    return BYTES_PER_TEXT + Bytes.utf8(text).length();
   }
 }

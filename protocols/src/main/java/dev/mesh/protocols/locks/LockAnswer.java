@@ -3,14 +3,16 @@ package dev.mesh.protocols.locks;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The answer to a {@link LockCommand} or to a question about a request.
  *
  * @param token the fencing token of a granted lock; 0 in other answers
- * @param why the human-readable reason for a refusal
+ * @param values the names and numbers that the wording of the refusal needs
  */
-public record LockAnswer(Outcome outcome, long token, String why) {
+public record LockAnswer(Outcome outcome, long token, LockRefusal refusal, List<String> values) {
   /** The outcome of a command. The order of the constants is part of the binary form. */
   public enum Outcome {
     DONE,
@@ -36,27 +38,37 @@ public record LockAnswer(Outcome outcome, long token, String why) {
   static final LockAnswer NO_SESSION = of(Outcome.NO_SESSION);
 
   private static LockAnswer of(Outcome outcome) {
-    return new LockAnswer(outcome, 0, "");
+    return new LockAnswer(outcome, 0, LockRefusal.NONE, List.of());
   }
 
   static LockAnswer granted(long token) {
-    return new LockAnswer(Outcome.GRANTED, token, "");
+    return new LockAnswer(Outcome.GRANTED, token, LockRefusal.NONE, List.of());
   }
 
-  static LockAnswer refused(String why) {
-    return new LockAnswer(Outcome.REFUSED, 0, why);
+  static LockAnswer refused(LockRefusal refusal, Object... values) {
+    return new LockAnswer(Outcome.REFUSED, 0, refusal, texts(values));
   }
 
-  static LockAnswer full(String why) {
-    return new LockAnswer(Outcome.FULL, 0, why + "; try again later");
+  static LockAnswer full(LockRefusal refusal, Object... values) {
+    return new LockAnswer(Outcome.FULL, 0, refusal, texts(values));
+  }
+
+  private static List<String> texts(Object... values) {
+    return Stream.of(values).map(String::valueOf).toList();
+  }
+
+  /** Returns the reason for a refusal in words. */
+  public String why() {
+    return refusal.message(values);
   }
 
   public Bytes toBytes() {
-    return new BinaryWriter(32).constant(outcome).i64(token).text(why).done();
+    return new BinaryWriter(32).constant(outcome).i64(token).constant(refusal).texts(values).done();
   }
 
   public static LockAnswer fromBytes(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
-    return new LockAnswer(in.constant(Outcome.values()), in.i64(), in.text());
+    return new LockAnswer(
+        in.constant(Outcome.values()), in.i64(), in.constant(LockRefusal.values()), in.texts());
   }
 }

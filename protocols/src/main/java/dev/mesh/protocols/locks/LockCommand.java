@@ -123,10 +123,13 @@ public sealed interface LockCommand {
   /**
    * Reads a command.
    *
-   * @throws MalformedException if the bytes are not a valid command
+   * @throws MalformedException if this build cannot read the command in full
    */
   static LockCommand fromBytes(Bytes bytes) {
-    BinaryReader in = new BinaryReader(bytes);
+    return BinaryReader.readWhole(bytes, LockCommand::readFrom);
+  }
+
+  private static LockCommand readFrom(BinaryReader in) {
     int kind = in.u8();
     return switch (kind) {
       case OPEN -> new Open(in.text(), in.text(), in.i64());
@@ -139,10 +142,10 @@ public sealed interface LockCommand {
               in.text(),
               in.i64(),
               new Permits(in.i32(), in.i32()),
-              in.u8() == 1,
-              in.u8() == 1,
+              in.flag(),
+              in.flag(),
               in.i64());
-      case STOP_WAITING -> new StopWaiting(in.text(), in.text(), in.i64(), in.u8() == 1);
+      case STOP_WAITING -> new StopWaiting(in.text(), in.text(), in.i64(), in.flag());
       case CANCEL -> new Cancel(in.text(), in.text(), in.i64());
       case RELEASE -> new Release(in.text(), in.text(), in.i64());
       case RAISE_TOKENS -> new RaiseTokens(in.i64());

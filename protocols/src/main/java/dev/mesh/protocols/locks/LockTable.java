@@ -117,7 +117,7 @@ public final class LockTable {
 
   private LockAnswer open(LockCommand.Open command) {
     if (sessions.size() >= MAX_SESSIONS && !sessions.containsKey(command.session())) {
-      return LockAnswer.full(MAX_SESSIONS + " sessions are open");
+      return LockAnswer.full(LockRefusal.TOO_MANY_SESSIONS, MAX_SESSIONS);
     }
     Session known =
         sessions.putIfAbsent(
@@ -166,13 +166,9 @@ public final class LockTable {
     if (known.isEmpty() && hasEnded) {
       return LockAnswer.NOT_GRANTED;
     } else if (lock.all != permits.all()) {
-      return LockAnswer.refused(
-          "lock '%s' is in use with %d permits, not %d"
-              .formatted(command.lock(), lock.all, permits.all()));
+      return LockAnswer.refused(LockRefusal.OTHER_PERMITS, command.lock(), lock.all, permits.all());
     } else if (known.isPresent() && known.get().permits() != permits.wanted()) {
-      return LockAnswer.refused(
-          "the session has lock '%s' with another number of permits; release it first"
-              .formatted(command.lock()));
+      return LockAnswer.refused(LockRefusal.OTHER_SHARE, command.lock());
     } else if (known.isPresent()) {
       if (!hasEnded && known.get().request() != command.request()) {
         session.requestEnded(known.get().request());
@@ -180,10 +176,9 @@ public final class LockTable {
       }
       return known.get().answer();
     } else if (session.locks.size() >= MAX_LOCKS_PER_SESSION) {
-      return LockAnswer.full("the session has " + MAX_LOCKS_PER_SESSION + " locks");
+      return LockAnswer.full(LockRefusal.TOO_MANY_LOCKS, MAX_LOCKS_PER_SESSION);
     } else if (lock.holders().size() + lock.waiting().size() >= MAX_CLAIMS) {
-      return LockAnswer.full(
-          "%d requests have lock '%s' or wait for it".formatted(MAX_CLAIMS, command.lock()));
+      return LockAnswer.full(LockRefusal.TOO_MANY_CLAIMS, MAX_CLAIMS, command.lock());
     } else if (lock.canGrant(permits.wanted())) {
       return add(command, session, lock, ++lastToken);
     }
@@ -294,6 +289,7 @@ public final class LockTable {
     for (int left = in.count(); left > 0; left--) {
       table.locks.put(in.text(), Lock.readFrom(in));
     }
+    in.end();
     return table;
   }
 }

@@ -1,8 +1,13 @@
 package dev.mesh.protocols.locks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.locks.LockAnswer.Outcome;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
@@ -35,6 +40,23 @@ class LockTableTest {
   /** Returns the sessions whose waiting requests were granted since the last call. */
   private List<String> granted() {
     return table.takeGrants().stream().map(grant -> grant.claim().session()).toList();
+  }
+
+  @Test
+  void readsNoCommandWithAnUnknownFieldOrFlag() {
+    Bytes command = new LockCommand.StopWaiting("a", "lock", 1, true).toBytes();
+    Bytes longer = new BinaryWriter(64).append(command).u8(0).done();
+    Bytes otherFlag =
+        new BinaryWriter(64).append(command.slice(0, command.length() - 1)).u8(2).done();
+    assertThrows(MalformedException.class, () -> LockCommand.fromBytes(longer));
+    assertThrows(MalformedException.class, () -> LockCommand.fromBytes(otherFlag));
+  }
+
+  @Test
+  void aRefusalTravelsAsACodeAndIsWordedByItsReader() {
+    Bytes sent = LockAnswer.refused(LockRefusal.OTHER_PERMITS, "pool", 2, 3).toBytes();
+    assertFalse(sent.asUtf8().contains("permits"));
+    assertEquals("lock 'pool' is in use with 2 permits, not 3", LockAnswer.fromBytes(sent).why());
   }
 
   @Test

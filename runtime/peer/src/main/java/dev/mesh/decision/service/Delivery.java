@@ -90,7 +90,7 @@ final class Delivery {
   private static CompletionStage<String> submit(Tasks ready, Motion motion) {
     Task task =
         Task.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
-            .id("decision:%s:%d".formatted(motion.id(), motion.proposedAtMillis()))
+            .id("decision:" + motion.id() + ":" + motion.proposedAtMillis())
             .retries(Task.MAX_RETRIES)
             .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(TASK_LIFETIME));
     return ready.enqueue(task).thenApply(submitted -> "submitted as task " + task.id());

@@ -32,7 +32,7 @@ record Link(String schedule, long chain, Instant time, Optional<String> latest) 
 
   /** Returns the beginning of the ids of all tasks in a chain. */
   static String idPrefix(String schedule, long chain) {
-    return "schedule:%s:%d:".formatted(schedule, chain);
+    return "schedule:" + schedule + ":" + chain + ":";
   }
 
   static Link read(byte[] payload) {
