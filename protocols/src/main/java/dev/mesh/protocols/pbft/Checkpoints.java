@@ -2,6 +2,7 @@ package dev.mesh.protocols.pbft;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.Chunk;
 import dev.mesh.protocols.pbft.message.Fetch;
@@ -18,6 +19,16 @@ import java.util.TreeMap;
 /**
  * Takes checkpoints, finds the stable ones, moves the watermarks and discards old log entries
  * (§4.3).
+ *
+ * <p>Correct replicas can reach different states if they run different builds:
+ *
+ * <ul>
+ *   <li>A replica that differs from 2f + 1 others takes their state, or stops if it could not read
+ *       a command: {@link #adopt}.
+ *   <li>If no state has 2f + 1 votes, the group stops at the high watermark. Replicas that restart
+ *       with the same build execute the batches again, and replace their votes: {@link
+ *       #reconsider}.
+ * </ul>
  */
 final class Checkpoints {
   /**
@@ -36,12 +47,17 @@ final class Checkpoints {
   private final OrderedService service;
   private final StateTransfer transfer;
   private final NavigableMap<Long, ChunkedState> snapshots = new TreeMap<>();
+
+  /** The states that differ from {@link #snapshots}, found by executing the batches again. */
+  private final NavigableMap<Long, ChunkedState> recomputed = new TreeMap<>();
+
   private final Map<PeerId, NavigableMap<Long, SignedVote>> votes = new TreeMap<>();
 
   /** The latest checkpoint that is known to be stable. This replica may not have reached it yet. */
   private Certificate latest = Certificate.START;
 
   private int behindTicks;
+  private long reportedDivergence;
 
   Checkpoints(PbftState state, OrderedService service) {
     this.state = state;
@@ -54,22 +70,65 @@ final class Checkpoints {
    * other replicas can fetch the state.
    */
   void onExecuted() {
-    if (state.executed % state.limits.checkpointInterval() == 0) {
-      if (!snapshots.containsKey(state.executed)) { // it may have been taken before a restart
-        save(state.executed, service.snapshot());
-        vote(state.executed);
+    long sequence = state.executed;
+    if (sequence % state.limits.checkpointInterval() == 0) {
+      ChunkedState taken = chunked(service.snapshot());
+      ChunkedState voted = snapshots.get(sequence); // taken before a restart or a state transfer
+      if (voted == null) {
+        save(sequence, taken);
+        vote(sequence);
+      } else if (!voted.digest().equals(taken.digest())) {
+        recomputed.put(sequence, taken);
       }
+      reconsider(sequence);
       onCertificate(latest);
     }
   }
 
-  private void save(long sequence, Bytes content) {
-    keep(sequence, content);
-    state.outbox.write(new DiskRecord(DiskRecord.Kind.SNAPSHOT, sequence, content));
+  /**
+   * Replaces this replica's vote by one for the recomputed state, but only if f + 1 other replicas
+   * have voted against the old state. Without that condition, a checkpoint that was stable before
+   * an upgrade could become stable a second time, with another digest.
+   */
+  private void reconsider(long sequence) {
+    ChunkedState voted = snapshots.get(sequence);
+    if (voted == null || sequence <= state.lowWatermark() || !isDisputed(sequence, voted)) {
+      return;
+    }
+    reportDivergence(sequence);
+    ChunkedState next = recomputed.remove(sequence);
+    if (next != null) {
+      save(sequence, next);
+      vote(sequence);
+    }
+  }
+
+  private boolean isDisputed(long sequence, ChunkedState own) {
+    return state.others.stream()
+            .map(replica -> votesOf(replica).get(sequence))
+            .filter(it -> it != null && !it.vote().digest().equals(own.digest()))
+            .count()
+        >= state.group.weakQuorum();
+  }
+
+  private void reportDivergence(long sequence) {
+    if (sequence > reportedDivergence) {
+      reportedDivergence = sequence;
+      state.outbox.add(new PbftEffect.Diverged(sequence));
+    }
+  }
+
+  private void save(long sequence, ChunkedState snapshot) {
+    snapshots.put(sequence, snapshot);
+    state.outbox.write(new DiskRecord(DiskRecord.Kind.SNAPSHOT, sequence, snapshot.content()));
   }
 
   void keep(long sequence, Bytes content) {
-    snapshots.put(sequence, ChunkedState.of(content, state.limits.chunkBytes()));
+    snapshots.put(sequence, chunked(content));
+  }
+
+  private ChunkedState chunked(Bytes content) {
+    return ChunkedState.of(content, state.limits.chunkBytes());
   }
 
   private void vote(long sequence) {
@@ -77,7 +136,7 @@ final class Checkpoints {
       SignedVote vote =
           state.sign(new Vote(Phase.CHECKPOINT, 0, sequence, snapshots.get(sequence).digest()));
       state.outbox.send(state.others, vote);
-      state.outbox.whenDurable(() -> onVote(vote));
+      state.outbox.whenDurable(() -> onVote(state.self, vote));
     }
   }
 
@@ -87,11 +146,14 @@ final class Checkpoints {
   }
 
   /** Applies the rule for stability: 2f + 1 matching CHECKPOINTs. */
-  void onVote(SignedVote signed) {
+  void onVote(PeerId from, SignedVote signed) {
     Vote vote = signed.vote();
     NavigableMap<Long, SignedVote> ofSigner = votesOf(signed.signer());
-    Optional.ofNullable(ofSigner.putIfAbsent(vote.sequence(), signed))
-        .ifPresent(known -> state.compare(known, signed));
+    if (from.equals(signed.signer())) {
+      ofSigner.put(vote.sequence(), signed);
+    } else { // a liar must not bring back a vote that its signer has replaced
+      ofSigner.putIfAbsent(vote.sequence(), signed);
+    }
     if (ofSigner.size() > VOTES_PER_REPLICA) {
       ofSigner.pollFirstEntry();
     }
@@ -103,6 +165,8 @@ final class Checkpoints {
             .toList();
     if (matching.size() >= state.group.quorum()) {
       onCertificate(Certificate.of(vote, matching));
+    } else {
+      reconsider(vote.sequence());
     }
   }
 
@@ -135,31 +199,59 @@ final class Checkpoints {
   /**
    * Moves the watermarks up to a stable checkpoint, and fetches the checkpoint's state if this
    * replica lacks it.
+   *
+   * @throws UnreadableCommandException if the quorum has another state, and this replica has
+   *     skipped a command that it could not read
    */
   void adopt(Certificate stable) {
     long sequence = stable.sequence();
     if (sequence <= state.lowWatermark()) {
       return;
     }
+    Bytes digest = stable.vote().digest();
+    Optional<ChunkedState> voted = Optional.ofNullable(snapshots.get(sequence));
+    Optional<ChunkedState> reached =
+        Optional.ofNullable(recomputed.get(sequence))
+            .or(() -> voted)
+            .filter(any -> state.executed >= sequence);
+    boolean agrees = reached.filter(it -> it.digest().equals(digest)).isPresent();
+    if (reached.isPresent() && !agrees) {
+      stopIfCommandWasSkipped();
+      reportDivergence(sequence);
+    }
+    moveWatermarks(stable);
+    if (agrees) {
+      Optional.ofNullable(recomputed.remove(sequence)).ifPresent(it -> save(sequence, it));
+    } else {
+      recomputed.clear(); // the later states come from the one that is replaced
+      state.executed = Math.min(state.executed, sequence - 1);
+      voted
+          .filter(it -> it.digest().equals(digest))
+          .ifPresentOrElse(it -> install(it.content()), transfer::start);
+    }
+  }
+
+  private void stopIfCommandWasSkipped() {
+    Optional<String> reason = service.unreadableAfter(state.lowWatermark());
+    if (reason.isPresent()) {
+      throw new UnreadableCommandException(reason.get());
+    }
+  }
+
+  private void moveWatermarks(Certificate stable) {
+    long sequence = stable.sequence();
     state.stable = stable;
     behindTicks = 0;
     state.outbox.write(DiskRecord.of(DiskRecord.Kind.STABLE, sequence, stable));
     state.log.headMap(sequence, true).clear();
     snapshots.headMap(sequence, false).clear();
-    ChunkedState own = snapshots.get(sequence);
-    if (own == null || !own.digest().equals(stable.vote().digest())) {
-      // A state that differs from the quorum's is damaged, and is replaced like a missing one.
-      state.executed = Math.min(state.executed, sequence - 1);
-      transfer.start();
-    } else if (state.executed < sequence) {
-      install(own.content());
-    }
+    recomputed.headMap(sequence, false).clear();
   }
 
   void onChunk(PeerId from, Chunk chunk) {
     Optional<Bytes> complete = transfer.onChunk(from, chunk);
     if (complete.isPresent()) {
-      save(state.lowWatermark(), complete.get());
+      save(state.lowWatermark(), chunked(complete.get()));
       install(complete.get());
     }
   }

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.pbft;
 
 import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -23,7 +24,11 @@ public final class ClientTable implements OrderedService {
   /** A deterministic state machine. */
   public interface Machine {
     /**
-     * Applies a command that {@code client} has signed. Must not throw, whatever the command is.
+     * Applies a command that {@code client} has signed. The answer must not be empty. Answers are
+     * part of the state, so they consist of codes and values, and have no wording.
+     *
+     * @throws MalformedException if this build cannot read the command in full, before anything is
+     *     changed. No other exception is allowed, whatever the command is
      */
     Bytes execute(PeerId client, Bytes command);
 
@@ -39,7 +44,16 @@ public final class ClientTable implements OrderedService {
    */
   public static final Bytes BARRIER = Bytes.EMPTY;
 
+  /**
+   * The answer to a command that the machine cannot read. A lying client can send such a command,
+   * so the replica goes on until {@link Checkpoints} has proof that other replicas could read it.
+   */
+  public static final Bytes UNREADABLE = Bytes.EMPTY;
+
+  private record Unreadable(long sequence, String reason) {}
+
   private final Machine machine;
+  private Optional<Unreadable> lastUnreadable = Optional.empty();
 
   /**
    * The last reply of each lane, ordered by the lane's first request. This order is the same at all
@@ -65,7 +79,7 @@ public final class ClientTable implements OrderedService {
         Bytes answer =
             request.command().equals(BARRIER)
                 ? new BinaryWriter(Long.BYTES).i64(sequence).done()
-                : machine.execute(request.lane().client(), request.command());
+                : execute(sequence, request);
         // Stored replies have view 0, because replicas may commit a batch in different views.
         Reply reply = new Reply(0, request.lane(), request.number(), answer);
         replies.put(request.lane(), reply);
@@ -73,6 +87,29 @@ public final class ClientTable implements OrderedService {
       }
     }
     return fresh;
+  }
+
+  private Bytes execute(long sequence, Request request) {
+    PeerId client = request.lane().client();
+    try {
+      return machine.execute(client, request.command());
+    } catch (MalformedException e) {
+      String reason =
+          "it cannot read the command of "
+              + client
+              + " at number "
+              + sequence
+              + " ("
+              + e.getMessage()
+              + ")";
+      lastUnreadable = Optional.of(new Unreadable(sequence, reason));
+      return UNREADABLE;
+    }
+  }
+
+  @Override
+  public Optional<String> unreadableAfter(long sequence) {
+    return lastUnreadable.filter(it -> it.sequence() > sequence).map(Unreadable::reason);
   }
 
   @Override
@@ -96,5 +133,7 @@ public final class ClientTable implements OrderedService {
     machine.restore(in.bytes());
     replies.clear();
     in.list(Reply::readFrom).forEach(reply -> replies.put(reply.lane(), reply));
+    in.end();
+    lastUnreadable = Optional.empty();
   }
 }

@@ -22,4 +22,12 @@ public interface OrderedService {
   Bytes snapshot();
 
   void restore(Bytes snapshot);
+
+  /**
+   * Returns why the service could not read a command, if it has met such a command in a batch after
+   * {@code sequence}. This is not part of the state: another build may read the command.
+   */
+  default Optional<String> unreadableAfter(long sequence) {
+    return Optional.empty();
+  }
 }

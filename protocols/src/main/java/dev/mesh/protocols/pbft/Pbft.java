@@ -2,6 +2,7 @@ package dev.mesh.protocols.pbft;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.CertifiedBatch;
 import dev.mesh.protocols.pbft.message.Chunk;
@@ -29,7 +30,8 @@ import java.util.OptionalLong;
 
 /**
  * One replica of a pBFT group. Each input returns the effects that the host must carry out. Time
- * passes in ticks. Not thread-safe.
+ * passes in ticks. An input throws {@link UnreadableCommandException} if the replica must stop
+ * until it runs another build. Not thread-safe.
  *
  * <ul>
  *   <li>Signatures and certificates: {@link Verifier}, which the host calls first.
@@ -134,7 +136,7 @@ public final class Pbft {
     } else if (message instanceof PrePrepare it) {
       normalCase.onPrePrepare(it);
     } else if (message instanceof SignedVote it && it.vote().phase() == Phase.CHECKPOINT) {
-      checkpoints.onVote(it);
+      checkpoints.onVote(from, it);
     } else if (message instanceof SignedVote it) {
       normalCase.onVote(it);
     } else if (message instanceof CertifiedBatch it) {

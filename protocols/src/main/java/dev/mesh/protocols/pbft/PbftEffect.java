@@ -18,4 +18,10 @@ public sealed interface PbftEffect {
 
   /** Keeps a proof that a replica is faulty. Emitted at most once for each replica. */
   record Accuse(Equivocation proof) implements PbftEffect {}
+
+  /**
+   * Tells the operator that f + 1 replicas, and so at least one correct replica, have another state
+   * than this replica at a checkpoint. Emitted at most once for each checkpoint.
+   */
+  record Diverged(long sequence) implements PbftEffect {}
 }

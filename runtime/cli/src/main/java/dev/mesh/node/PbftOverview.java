@@ -46,6 +46,8 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
               "%s has lied in pBFT within the last day".formatted(liar),
               "read 'mesh consensus evidence', and examine its machine"));
     }
+    List<Finding> warnings = new ArrayList<>(mesh.warnings());
+    groups.forEach(group -> divergence(group).ifPresent(warnings::add));
     boolean isDegraded = mesh.status() == Diagnosis.Status.HEALTHY && !problems.isEmpty();
     Optional<String> risk =
         Optional.of("a pBFT group tolerates no further fault")
@@ -53,11 +55,29 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
     return new Diagnosis(
         isDegraded ? Diagnosis.Status.DEGRADED : mesh.status(),
         problems,
-        mesh.warnings(),
+        warnings,
         mesh.stopRisk().or(() -> risk));
   }
 
+  private static Optional<Finding> divergence(PbftGroup group) {
+    return group
+        .divergence()
+        .map(
+            sequence ->
+                new Finding(
+                    "the replicas of the pBFT group '%s' have reached different states at checkpoint %s"
+                        .formatted(group.name(), sequence),
+                    "run the same build at all replicas, with a deterministic machine"));
+  }
+
   private static Optional<Finding> problem(PbftGroup group) {
+    if (group.stopReason().isPresent()) {
+      return Optional.of(
+          new Finding(
+              "this peer has stopped its replica of the pBFT group '%s': %s"
+                  .formatted(group.name(), group.stopReason().get()),
+              "restart this peer with the build of the other replicas; keep its data folder"));
+    }
     Optional<PbftStatus> status = group.status();
     if (status.isEmpty()) {
       return Optional.of(
@@ -71,7 +91,7 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
           new Finding(
               "the pBFT group '%s' has stopped, because its replicas agree on no checkpoint"
                   .formatted(group.name()),
-              "make its machine deterministic, with equal snapshots for equal states, and use a new group"));
+              "restart all replicas with the same build, whose machine is deterministic and has equal snapshots for equal states"));
     }
     List<PeerId> absent =
         group.replicas().replicas().stream().filter(it -> !status.get().isVoting(it)).toList();

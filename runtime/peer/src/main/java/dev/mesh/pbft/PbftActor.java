@@ -2,8 +2,10 @@ package dev.mesh.pbft;
 
 import dev.mesh.pbft.link.PbftTransport;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.pbft.ClientTable;
 import dev.mesh.protocols.pbft.Pbft;
 import dev.mesh.protocols.pbft.PbftClient;
@@ -20,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -32,7 +35,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * Hosts a group's {@link PbftClient}, and its {@link Pbft} replica if this participant has one. If
  * the disk or a snapshot fails, the actor stops, and counts as a faulty replica until the peer
- * restarts.
+ * restarts. A replica that needs another build stops alone, and the client goes on.
  */
 final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   sealed interface Command {}
@@ -75,8 +78,11 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private final Duration tick;
   private final ReplicaDisk disk;
   private final ClientTable.Machine machine;
-  private final Optional<Pbft> replica;
+
   private final PbftClient<OpenCalls.Call<Bytes>> client;
+
+  /** Empty if this participant is only a client, or if its replica has stopped. */
+  private Optional<Pbft> replica;
 
   /**
    * The calls that wait until the client has a free lane, that is, room for another open request.
@@ -124,9 +130,33 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private void start(Pbft core) {
     OptionalLong nonce =
         service.hasLostDisk ? OptionalLong.of(new SecureRandom().nextLong()) : OptionalLong.empty();
-    carryOut(core.start(disk.read(), nonce));
-    group.updateStatus(Optional.of(core.status()));
     timers.startTimerWithFixedDelay(Due.REPLICA_TICK, tick);
+    step(any -> core.start(disk.read(), nonce));
+    group.updateStatus(replica.map(Pbft::status));
+  }
+
+  /** Passes an input to the replica, if one runs. */
+  private void step(Function<Pbft, List<PbftEffect>> input) {
+    try {
+      replica.map(input).ifPresent(this::carryOut);
+    } catch (UnreadableCommandException e) {
+      stopReplica(String.valueOf(e.getMessage()));
+    } catch (MalformedException e) {
+      stopReplica("it cannot read the group's state (" + e.getMessage() + ")");
+    }
+  }
+
+  private void stopReplica(String reason) {
+    replica = Optional.empty();
+    timers.cancel(Due.REPLICA_TICK);
+    group.onStopped(reason);
+    getContext()
+        .getLog()
+        .error(
+            "This peer has stopped its replica of the pBFT group '{}': {}. Restart the peer with the"
+                + " build of the other replicas, and keep the data folder",
+            group.name(),
+            reason);
   }
 
   @Override
@@ -144,7 +174,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   }
 
   private Behavior<Command> onReceived(Received received) {
-    replica.ifPresent(core -> carryOut(core.onMessages(received.from(), received.messages())));
+    step(core -> core.onMessages(received.from(), received.messages()));
     for (PbftMessage message : received.messages()) {
       if (message instanceof Reply reply) {
         client.onReply(received.from(), reply).ifPresent(it -> it.call().complete(it.answer()));
@@ -159,13 +189,16 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
       throw new IllegalStateException(
           "the pBFT replica '%s' cannot write".formatted(group.name()), persisted.failure().get());
     }
-    carryOut(replica.orElseThrow().onPersisted(persisted.number()));
+    step(core -> core.onPersisted(persisted.number()));
     return this;
   }
 
   private Behavior<Command> onReplicaTick() {
-    carryOut(replica.orElseThrow().onTick());
-    PbftStatus status = replica.orElseThrow().status();
+    step(Pbft::onTick);
+    if (replica.isEmpty()) {
+      return this;
+    }
+    PbftStatus status = replica.get().status();
     if (status.primary().isPresent()
         && !status.primary().equals(group.status().flatMap(PbftStatus::primary))) {
       getContext()
@@ -187,7 +220,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
 
   private Behavior<Command> takeSnapshots() {
     for (TakeSnapshot wanted : wantedSnapshots) {
-      long executed = replica.orElseThrow().status().own().executed();
+      long executed = replica.map(core -> core.status().own().executed()).orElse(-1L);
       if (executed >= wanted.sequence()) {
         wanted.replyTo().complete(new PbftBackup.Group(group.name(), executed, machine.snapshot()));
       }
@@ -233,8 +266,21 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
             failure -> self.tell(new Persisted(it.number(), Optional.ofNullable(failure))));
       } else if (effect instanceof PbftEffect.Accuse it) {
         group.accuse(it.proof());
+      } else if (effect instanceof PbftEffect.Diverged it) {
+        onDiverged(it.sequence());
       }
     }
+  }
+
+  private void onDiverged(long sequence) {
+    group.onDiverged(sequence);
+    getContext()
+        .getLog()
+        .warn(
+            "The replicas of the pBFT group '{}' have different states at checkpoint {}. Run the same"
+                + " build at all of them, with a deterministic machine",
+            group.name(),
+            sequence);
   }
 
   private void send(PbftEffect.Send send) {

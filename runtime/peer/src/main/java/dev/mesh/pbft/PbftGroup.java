@@ -37,6 +37,8 @@ public final class PbftGroup {
   private final ActorRef<PbftActor.Command> actor;
   private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
   private volatile Optional<PbftStatus> status = Optional.empty();
+  private volatile Optional<String> stopReason = Optional.empty();
+  private volatile long divergedAt = -1;
 
   PbftGroup(PbftService service, String name, ClientTable.Machine machine) {
     this.service = service;
@@ -80,6 +82,25 @@ public final class PbftGroup {
     status = latest;
   }
 
+  /** Returns what this participant's replica could not read, if it has stopped for that reason. */
+  public Optional<String> stopReason() {
+    return stopReason;
+  }
+
+  void onStopped(String reason) {
+    stopReason = Optional.of(reason);
+    status = Optional.empty();
+  }
+
+  /** Returns the checkpoint at which replicas had different states, until a later one is stable. */
+  public Optional<Long> divergence() {
+    return status.filter(it -> it.own().stable() <= divergedAt).map(any -> divergedAt);
+  }
+
+  void onDiverged(long sequence) {
+    divergedAt = sequence;
+  }
+
   /**
    * Sends a command to the group, which executes it at most once. The stage completes with the
    * answer on which f + 1 replicas agree, or fails with {@link ReplicatedLogException} within
@@ -99,7 +120,19 @@ public final class PbftGroup {
     }
     OpenCalls.Call<Bytes> call = calls.open(service.settings.callTimeout(), PbftGroup::unanswered);
     actor.tell(new PbftActor.Propose(command, call));
-    return call.whenComplete((answer, failure) -> room.release(bytes)).minimalCompletionStage();
+    return call.whenComplete((answer, failure) -> room.release(bytes))
+        .thenApply(this::checkWasRead)
+        .minimalCompletionStage();
+  }
+
+  private Bytes checkWasRead(Bytes answer) {
+    if (answer.equals(ClientTable.UNREADABLE)) {
+      throw new ReplicatedLogException(
+          Reason.OUTCOME_UNKNOWN,
+          "replicas of the group '%s' cannot read the command, and others may have applied it; run the same build at all peers"
+              .formatted(name));
+    }
+    return answer;
   }
 
   /**

@@ -4,7 +4,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.PbftStatus;
 import dev.mesh.statemachine.Replicated;
-import dev.mesh.statemachine.inmemory.MachineAnswer;
 import io.netty.channel.EventLoopGroup;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,12 +21,12 @@ record PbftReplicated(PbftGroup pbft, HostedMachine machine, EventLoopGroup loop
 
   @Override
   public CompletionStage<Bytes> propose(Bytes command) {
-    return pbft.propose(HostedMachine.command(command)).thenApply(MachineAnswer::read);
+    return pbft.propose(HostedMachine.command(command)).thenApply(HostedMachine::read);
   }
 
   @Override
   public CompletionStage<Bytes> read(Bytes query) {
-    return pbft.propose(HostedMachine.query(query)).thenApply(MachineAnswer::read);
+    return pbft.propose(HostedMachine.query(query)).thenApply(HostedMachine::read);
   }
 
   /**
@@ -38,7 +37,7 @@ record PbftReplicated(PbftGroup pbft, HostedMachine machine, EventLoopGroup loop
   public CompletionStage<Bytes> readStale(Bytes query) {
     return pbft.status().isPresent()
         ? CompletableFuture.completedStage(machine.execute(pbft.self(), HostedMachine.query(query)))
-            .thenApply(MachineAnswer::read)
+            .thenApply(HostedMachine::read)
         : read(query);
   }
 

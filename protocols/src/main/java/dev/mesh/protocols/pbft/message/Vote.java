@@ -12,9 +12,13 @@ public record Vote(Phase phase, long view, long sequence, Bytes digest) {
     return new Vote(other, view, sequence, digest);
   }
 
-  /** Returns whether the two votes conflict, so that a correct replica would never sign both. */
+  /**
+   * Returns whether the two votes conflict, so that a correct replica would never sign both. Votes
+   * for a checkpoint never do: a replica may vote again after a restart with another build.
+   */
   public boolean contradicts(Vote other) {
-    return phase == other.phase
+    return phase != Phase.CHECKPOINT
+        && phase == other.phase
         && view == other.view
         && sequence == other.sequence
         && !digest.equals(other.digest);

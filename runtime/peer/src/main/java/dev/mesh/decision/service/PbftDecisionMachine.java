@@ -31,14 +31,13 @@ final class PbftDecisionMachine implements ClientTable.Machine {
 
   @Override
   public synchronized Bytes execute(PeerId client, Bytes command) {
-    try {
-      BinaryReader in = new BinaryReader(command);
-      return in.u8() == FIND
-          ? decisions.table().find(in.text()).toBytes()
-          : decisions.apply(client, DecisionCommand.fromBytes(command)).toBytes();
-    } catch (BinaryReader.MalformedException e) {
-      return Bytes.EMPTY; // only a faulty client gets this answer
+    BinaryReader in = new BinaryReader(command);
+    if (in.u8() != FIND) {
+      return decisions.apply(client, DecisionCommand.fromBytes(command)).toBytes();
     }
+    String id = in.text();
+    in.end();
+    return decisions.table().find(id).toBytes();
   }
 
   @Override
