@@ -38,6 +38,9 @@ public final class TaskMachine implements StateMachine {
   private long appliedIndex;
   private long storedIndex;
 
+  /** Whether an entry was applied only in part. Such a state must never be stored. */
+  private boolean broken;
+
   /**
    * The latest checkpoint's pages of ended tasks, kept here while they cannot be read from disk
    * yet. The pages become readable with the write numbered {@link #readableAfter}.
@@ -90,19 +93,30 @@ public final class TaskMachine implements StateMachine {
 
   @Override
   public List<Bytes> apply(long index, List<Bytes> commands) {
-    advance(index);
+    checkFollows(index);
+    broken = true;
     List<Bytes> verdicts = new ArrayList<>(commands.size());
     commands.forEach(entry -> verdicts.add(state.apply(entry)));
+    broken = false;
+    advance(index);
     return verdicts;
   }
 
   @Override
   public void advance(long index) {
+    checkFollows(index);
+    appliedIndex = index;
+    freePages();
+  }
+
+  private void checkFollows(long index) {
+    if (broken) {
+      throw new IllegalStateException(
+          "entry " + index + " cannot be applied because an earlier entry failed");
+    }
     if (index != appliedIndex + 1) {
       throw new IllegalStateException("entry " + index + " does not follow entry " + appliedIndex);
     }
-    appliedIndex = index;
-    freePages();
   }
 
   @Override
@@ -110,10 +124,10 @@ public final class TaskMachine implements StateMachine {
     return store.whenWritable();
   }
 
-  /** Writes a checkpoint, unless the state is about to be replaced. */
+  /** Writes a checkpoint, unless the state is broken or about to be replaced. */
   @Override
   public void requestSnapshot(boolean isUrgent) {
-    if (installing) {
+    if (installing || broken) {
       return;
     }
     freePages();

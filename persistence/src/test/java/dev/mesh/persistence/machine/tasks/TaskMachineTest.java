@@ -3,6 +3,7 @@ package dev.mesh.persistence.machine.tasks;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotReader.Chunk;
@@ -14,6 +15,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
@@ -24,6 +26,7 @@ import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
@@ -101,6 +104,22 @@ class TaskMachineTest {
 
   private TaskMachine open(Store store) {
     return TaskMachine.open(store, GROUP, HERE);
+  }
+
+  @Test
+  void storesNothingOfAnEntryThatItCanReadOnlyInPart() {
+    LedgerEntry entry = new LedgerEntry(1_000, 64);
+    entry.pause("work", true);
+    Bytes longer = new BinaryWriter(64).append(entry.toBytes()).u8(99).text("").done();
+    try (Store store = Store.open(folder, StoreFixtures.settings())) {
+      TaskMachine machine = open(store);
+      submit(machine, "t");
+      assertThrows(UnreadableCommandException.class, () -> machine.apply(2, List.of(longer)));
+      assertThrows(IllegalStateException.class, () -> machine.advance(2));
+      machine.requestSnapshot(true);
+      assertEquals(1, machine.appliedIndex());
+      assertEquals(0, machine.storedIndex());
+    }
   }
 
   @Test

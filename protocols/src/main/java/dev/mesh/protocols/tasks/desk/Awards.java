@@ -237,7 +237,7 @@ final class Awards {
     long token = task.award().orElseThrow().token();
     if (ran && task.tries().losses() + 1 >= MAX_LOSSES) {
       String error =
-          "%d workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
+          "%s workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
       desk.end(
           task, token, new End(Status.FAILED, Bytes.utf8(error), 0, desk.now()), verdict -> {});
     } else {

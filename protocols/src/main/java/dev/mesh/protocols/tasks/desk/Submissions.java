@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.desk;
 
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
@@ -44,6 +45,16 @@ final class Submissions {
   }
 
   void submit(PeerId caller, Call.Submit call) {
+    try {
+      // In the log, an unreadable task would stop the replicas.
+      TaskSpec.checkReadable(call.content().spec());
+    } catch (MalformedException e) {
+      String message =
+          "the ledger's leader cannot read task '%s': %s; run the same build at all peers"
+              .formatted(call.id(), e.getMessage());
+      replies.refuse(caller, call, Reason.INVALID, message);
+      return;
+    }
     TaskSpec spec = call.content().readSpec();
     long bytes = (long) call.id().length() + call.content().length();
     boolean known =

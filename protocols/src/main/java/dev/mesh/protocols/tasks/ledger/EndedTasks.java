@@ -17,11 +17,11 @@ import java.util.TreeMap;
 
 /**
  * The ended tasks of the ledger. Their records are appended to pages, which the next checkpoint
- * writes to disk. A page is closed when it reaches a certain size or when a log entry says so, but
- * never by a checkpoint. All replicas must have the same pages, because the log names the first
- * page to keep. An index in memory maps the id of a task to its page. Old pages are dropped as a
- * whole, but the ids of their tasks stay known for a while, so that a late caller gets "no longer
- * kept" and not "unknown". Not thread-safe.
+ * writes to disk. A page is closed when it reaches a certain {@link PageWeight} or when a log entry
+ * says so, but never by a checkpoint. All replicas must have the same pages, because the log names
+ * the first page to keep. An index in memory maps the id of a task to its page. Old pages are
+ * dropped as a whole, but the ids of their tasks stay known for a while, so that a late caller gets
+ * "no longer kept" and not "unknown". Not thread-safe.
  */
 public final class EndedTasks {
   private static final int PAGE_BYTES = 64 * 1024;
@@ -80,6 +80,7 @@ public final class EndedTasks {
   private int number = 1;
   private BinaryWriter records = new BinaryWriter(PAGE_BYTES + PAGE_BYTES / 8);
   private BinaryWriter hashes = new BinaryWriter(4096);
+  private int weight;
   private long firstEnd;
   private long lastEnd;
 
@@ -92,7 +93,8 @@ public final class EndedTasks {
     firstEnd = firstEnd == 0 ? end.at() : firstEnd;
     lastEnd = Math.max(lastEnd, end.at());
     put(hash, new Place(number, hashes.length() / HASH_BYTES - 1), completed);
-    if (records.length() >= PAGE_BYTES) {
+    weight += PageWeight.of(ended);
+    if (weight >= PAGE_BYTES) {
       endPage();
     }
   }
@@ -115,6 +117,7 @@ public final class EndedTasks {
     keep(page.number(), page.lastEnd(), page.records().length(), page.hashes());
     records = new BinaryWriter(PAGE_BYTES + PAGE_BYTES / 8);
     hashes = new BinaryWriter(4096);
+    weight = 0;
     firstEnd = 0;
     lastEnd = 0;
   }
@@ -304,6 +307,7 @@ public final class EndedTasks {
     restoreIds(page.number(), page.hashes());
     firstEnd = page.lastEnd(); // the time of the first end is not stored
     lastEnd = page.lastEnd();
+    weight = read(page.records()).stream().mapToInt(PageWeight::of).sum();
     records.append(page.records());
     hashes.append(page.hashes());
   }

@@ -1,8 +1,10 @@
 package dev.mesh.protocols.tasks.ledger;
 
 import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import java.util.ArrayList;
@@ -237,8 +239,19 @@ public final class LedgerEntry {
   /**
    * Applies the changes of an entry. Returns one byte for each change: the ordinal of its {@link
    * Verdict}.
+   *
+   * @throws UnreadableCommandException if this build cannot read a change; earlier ones are applied
    */
   static Bytes apply(Bytes entry, Changes to) {
+    try {
+      return applyChanges(entry, to);
+    } catch (MalformedException | IllegalArgumentException e) {
+      throw new UnreadableCommandException(
+          "a change of the ledger is unknown: " + e.getMessage(), e);
+    }
+  }
+
+  private static Bytes applyChanges(Bytes entry, Changes to) {
     BinaryReader in = new BinaryReader(entry);
     in.i64();
     BinaryWriter verdicts = new BinaryWriter(64);
@@ -260,27 +273,38 @@ public final class LedgerEntry {
       case SUBMIT -> {
         int worker = in.i32();
         Optional<WorkerId> winner =
-            worker == NO_WORKER ? Optional.empty() : Optional.of(known.get(worker - 1));
-        yield to.submit(id, TaskContent.readFrom(in), winner);
+            worker == NO_WORKER ? Optional.empty() : Optional.of(worker(worker, known));
+        TaskContent content = TaskContent.readFrom(in);
+        TaskSpec.checkReadable(content.spec());
+        yield to.submit(id, content, winner);
       }
-      case AWARD -> to.award(id, known.get(in.i32() - 1));
+      case AWARD -> to.award(id, worker(in.i32(), known));
       case END -> to.end(id, in.i64(), TaskRecord.End.readFrom(in));
       case RETRY -> to.retry(id, in.i64(), in.text(), in.i64());
-      case RETURN -> to.giveBack(id, in.i64(), in.u8() == 1, in.text());
+      case RETURN -> to.giveBack(id, in.i64(), in.flag(), in.text());
       case STEP -> to.step(id, in.i64(), Step.readFrom(in));
       case SUSPEND -> to.suspend(id, in.i64(), Wait.readFrom(in), in.i64());
       case SIGNAL -> to.signal(id, Step.readFrom(in));
-      case REOPEN -> to.reopen(TaskRecord.fromBytes(in.bytes()));
+      case REOPEN -> {
+        TaskRecord failed = TaskRecord.fromBytes(in.bytes());
+        TaskSpec.checkReadable(failed.content().spec());
+        yield to.reopen(failed);
+      }
       case FORGET -> to.forget(in.i32(), in.i32());
       case END_PAGE -> to.endPage(in.i32());
-      case PAUSE -> to.pause(id, in.u8() == 1);
+      case PAUSE -> to.pause(id, in.flag());
       case RAISE_TOKENS -> to.raiseTokens(in.i64());
       default ->
-          throw new IllegalStateException(
-              "a log entry of the ledger has the unknown change "
-                  + code
-                  + "; this peer runs an older version than its leader: update it");
+          throw new UnreadableCommandException(
+              "a change of the ledger has the unknown kind " + code);
     };
+  }
+
+  private static WorkerId worker(int number, List<WorkerId> known) {
+    if (number < 1 || number > known.size()) {
+      throw new MalformedException("the entry names no worker " + number);
+    }
+    return known.get(number - 1);
   }
 
   /** Reads the verdict on one change from the result of {@link #apply}. */

@@ -44,6 +44,9 @@ public record Predecessors(List<String> tasks, boolean anyEnd) {
   public static Predecessors readFrom(BinaryReader in) {
     int first = in.u8();
     int count = first % ANY_END;
+    if (count > MAX) {
+      throw new BinaryReader.MalformedException(count + " predecessors, more than " + MAX);
+    }
     List<String> tasks = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       tasks.add(in.text());

@@ -221,7 +221,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     for (int i = 0; i < count; i++) {
       finished.add(Step.readFrom(in));
     }
-    Optional<Wait> awaits = in.u8() == 0 ? Optional.empty() : Optional.of(Wait.readFrom(in));
+    Optional<Wait> awaits = in.optional(Wait::readFrom);
     long until = in.i64();
     return count == 0 && awaits.isEmpty() ? NONE : new Steps(finished, awaits, until);
   }

@@ -272,10 +272,11 @@ public record TaskRecord(
     TaskContent content = TaskContent.readFrom(in);
     long order = in.i64();
     long submittedAt = in.i64();
-    Optional<Award> award = in.u8() == 0 ? Optional.empty() : Optional.of(readAward(in));
+    Optional<Award> award = in.optional(TaskRecord::readAward);
     Tries tries = readTries(in);
     Steps steps = Steps.readFrom(in);
-    Optional<End> end = in.u8() == 0 ? Optional.empty() : Optional.of(End.readFrom(in));
+    Optional<End> end = in.optional(End::readFrom);
+    in.end();
     return new TaskRecord(id, content, order, submittedAt, award, tries, steps, end);
   }
 

@@ -35,6 +35,7 @@ public record TaskSpec(
   private static final int GROUP = 4;
 
   private static final int TRACE = 8;
+  private static final int KNOWN_FLAGS = PREDECESSORS | LIMIT | GROUP | TRACE;
 
   /**
    * Returns the binary form. The task's trace is appended to the spec and marked in the spec's
@@ -76,8 +77,27 @@ public record TaskSpec(
     return Optional.of(new Trace(in.text(), in.i64()));
   }
 
+  /**
+   * Checks that this build can read all of a binary spec.
+   *
+   * @throws BinaryReader.MalformedException if the spec has an unknown flag, constant or field
+   */
+  public static void checkReadable(Bytes spec) {
+    BinaryReader in = new BinaryReader(spec);
+    Requirement.fromBytes(readFrom(in).requirement());
+    if ((spec.at(0) & TRACE) != 0) {
+      in.bytes();
+      in.i64();
+    }
+    in.end();
+  }
+
   static TaskSpec readFrom(BinaryReader in) {
     int flags = in.u8();
+    if ((flags & ~KNOWN_FLAGS) != 0) {
+      throw new BinaryReader.MalformedException(
+          "a task has the unknown flags " + (flags & ~KNOWN_FLAGS));
+    }
     int priority = (byte) in.u8();
     int retries = in.u8();
     long notBefore = in.i64();
