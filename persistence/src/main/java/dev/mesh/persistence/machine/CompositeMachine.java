@@ -3,6 +3,7 @@ package dev.mesh.persistence.machine;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.UnreadableCommandException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -92,7 +93,7 @@ public final class CompositeMachine extends StoredMachine {
   private Bytes applyInSession(Bytes command, GroupChanges changes) {
     MachinePart part = partOf(command);
     if (part instanceof SessionPart) {
-      throw new IllegalStateException("a session command contains another session command");
+      throw new UnreadableCommandException("a session command contains another session command");
     }
     return part.apply(command, changes);
   }
@@ -100,8 +101,8 @@ public final class CompositeMachine extends StoredMachine {
   private MachinePart partOf(Bytes message) {
     MachinePart part = message.isEmpty() ? null : byNumber[(message.at(0) & 0xFF) >> PART_SHIFT];
     if (part == null) {
-      throw new IllegalStateException(
-          "%s is for none of the parts %s of this version; run the version that the other peers run"
+      throw new UnreadableCommandException(
+          "%s is for none of the parts %s of this build"
               .formatted(
                   message.isEmpty()
                       ? "an empty message"

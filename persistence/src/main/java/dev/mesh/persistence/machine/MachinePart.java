@@ -20,11 +20,10 @@ public interface MachinePart {
 
   /**
    * Applies one command and returns its answer. The part adds its changes to {@code changes} either
-   * now or later in {@link #flush}. A damaged command gets an answer that says so.
+   * now or later in {@link #flush}.
    *
    * @param changes the changes of the whole entry, including those of its earlier commands
-   * @throws IllegalStateException if this version does not know the command; the machine must then
-   *     not be used again
+   * @throws IllegalStateException if this build cannot read the command; see {@link StateMachine}
    */
   Bytes apply(Bytes command, GroupChanges changes);
 

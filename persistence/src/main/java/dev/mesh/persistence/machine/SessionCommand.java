@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.UnreadableCommandException;
 
 /**
  * The commands of {@link SessionPart}. The encoding is one byte for the {@link MachinePart} number
@@ -54,8 +55,8 @@ sealed interface SessionCommand {
   /**
    * Decodes a command.
    *
-   * @throws MalformedException if the command is damaged
-   * @throws IllegalStateException if this version does not know the format or kind
+   * @throws MalformedException if bytes are missing or left over
+   * @throws UnreadableCommandException if this build does not know the format or kind
    */
   static SessionCommand decode(Bytes command) {
     BinaryReader in = new BinaryReader(command);
@@ -67,10 +68,8 @@ sealed interface SessionCommand {
     } else if (format == FORMAT && kind == Run.KIND) {
       decoded = new Run(in.i64(), in.i64(), in.i64(), in.bytes());
     } else {
-      throw new IllegalStateException(
-          ("a session command has the unknown format %d and kind %d;"
-                  + " run the version that the other peers run")
-              .formatted(format, kind));
+      throw new UnreadableCommandException(
+          "a session command has the unknown format %d and kind %d".formatted(format, kind));
     }
     in.end();
     return decoded;
@@ -84,9 +83,7 @@ sealed interface SessionCommand {
     /** The command was applied, now or earlier. */
     DONE,
     /** The command was not applied now. Whether it was applied earlier is no longer known. */
-    EXPIRED,
-    /** The received bytes are not a valid command. */
-    DAMAGED
+    EXPIRED
   }
 
   /**

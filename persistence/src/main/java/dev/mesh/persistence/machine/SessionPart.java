@@ -53,12 +53,7 @@ final class SessionPart implements MachinePart {
 
   @Override
   public Bytes apply(Bytes command, GroupChanges changes) {
-    SessionCommand decoded;
-    try {
-      decoded = SessionCommand.decode(command);
-    } catch (MalformedException e) {
-      return new Answer(Status.DAMAGED, Bytes.EMPTY).encode();
-    }
+    SessionCommand decoded = SessionCommand.decode(command);
     load();
     changed = true;
     if (decoded instanceof SessionCommand.Open) {

@@ -109,9 +109,7 @@ public final class SessionedLog implements ReplicatedLog {
               + " has dropped this peer's unused session, so it is unknown whether the command was"
               + " applied; read the state before you try again");
     }
-    if (answer.status() == Status.DAMAGED) {
-      throw new IllegalStateException("a command to " + group + " was damaged on its way");
-    }
+
     return new Applied(applied.index(), answer.answer());
   }
 

@@ -1,6 +1,8 @@
 package dev.mesh.persistence.machine;
 
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.UnreadableCommandException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -19,9 +21,13 @@ import java.util.concurrent.CompletionStage;
  * <p><b>Threads.</b> Only the group's actor calls a machine. The returned stages complete on other
  * threads. No call waits for the disk to sync.
  *
- * <p><b>Failure.</b> A machine that cannot store its changes or does not know a command throws
- * {@link IllegalStateException} and must not be used again. The replica must stop; the next start
- * of the process opens a new machine.
+ * <p><b>Failure.</b> A machine that cannot read a command in full (an unknown kind, field or
+ * constant, or bytes after the last field) throws {@link UnreadableCommandException} or {@link
+ * MalformedException}. It never answers such a command, because a replica of another build may
+ * apply the command. A command that is readable but wrong gets a refusal, so that no client can
+ * stop a group. A machine that cannot store its changes throws {@link IllegalStateException}. After
+ * any exception, the machine applies and stores nothing more, and the replica must stop; the next
+ * start of the process opens a new machine.
  */
 public interface StateMachine {
   /**

@@ -26,10 +26,7 @@ public abstract class StoredMachine implements StateMachine {
 
   @Override
   public final List<Bytes> apply(long index, List<Bytes> commands) {
-    if (failed) {
-      throw new IllegalStateException(
-          "entry %d cannot be applied because an earlier entry failed".formatted(index));
-    }
+    checkIntact(index);
     failed = true; // until the whole entry is applied
     List<Bytes> answers = applyAndCommit(index, commands);
     failed = false;
@@ -38,7 +35,15 @@ public abstract class StoredMachine implements StateMachine {
 
   @Override
   public final void advance(long index) {
+    checkIntact(index);
     store.commit(index, store.changes());
+  }
+
+  private void checkIntact(long index) {
+    if (failed) {
+      throw new IllegalStateException(
+          "entry %d cannot be applied because an earlier entry failed".formatted(index));
+    }
   }
 
   @Override

@@ -11,6 +11,8 @@ import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogException.Reason;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
+import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.nio.file.Path;
@@ -191,12 +193,16 @@ class SessionedLogTest {
   }
 
   @Test
-  void refusesDamagedAndNestedCommands() {
+  void stopsAtASessionCommandWithAnUnknownField() {
+    propose(1);
+    Bytes longer = new BinaryWriter(64).append(group.committed.get(1)).u8(1).done();
+    assertThrows(MalformedException.class, () -> group.commit(longer));
+  }
+
+  @Test
+  void stopsAtNestedCommands() {
     propose(1);
     Bytes run = group.committed.get(1);
-    Bytes cut = run.slice(0, run.length() - 1);
-    assertEquals(
-        SessionCommand.Status.DAMAGED, SessionCommand.Answer.decode(group.commit(cut)).status());
     Bytes nested = new SessionCommand.Run(1, 9, 1, run).encode();
     assertThrows(IllegalStateException.class, () -> group.commit(nested));
   }

@@ -3,6 +3,9 @@ package dev.mesh.groups;
 import dev.mesh.groups.calls.ClientRequests;
 import dev.mesh.groups.calls.CommandBatch;
 import dev.mesh.persistence.machine.StateMachine;
+import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.raft.log.Entry;
 import dev.mesh.protocols.raft.log.EntryType;
 import dev.mesh.protocols.raft.log.SnapshotMark;
@@ -84,13 +87,19 @@ final class Applier {
 
   private void apply(Entry entry) {
     if (entry.type() == EntryType.COMMANDS) {
-      clients.onApplied(
-          entry.index(),
-          entry.term(),
-          machine.apply(entry.index(), CommandBatch.split(entry.payload())));
+      clients.onApplied(entry.index(), entry.term(), applyCommands(entry));
     } else {
       machine.advance(entry.index());
     }
     appliedTerm = entry.term();
+  }
+
+  private List<Bytes> applyCommands(Entry entry) {
+    try {
+      return machine.apply(entry.index(), CommandBatch.split(entry.payload()));
+    } catch (UnreadableCommandException | MalformedException e) {
+      throw new UnreadableCommandException(
+          "it cannot read entry " + entry.index() + " (" + e.getMessage() + ")", e);
+    }
   }
 }

@@ -73,8 +73,6 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   record StorageFailed(Throwable cause) implements Event {}
 
-  private record CoreFailed(RuntimeException cause) implements Event {}
-
   /**
    * The parts that a replica consists of.
    *
@@ -111,6 +109,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private boolean flushScheduled;
   private boolean stopped;
 
+  /** A failure outside the mailbox. The next message ends the actor, whatever that message is. */
+  private Optional<RuntimeException> failure = Optional.empty();
+
   static Behavior<GroupMessage> create(Parts parts, GroupSettings settings) {
     return Behaviors.setup(context -> new RaftReplica(context, parts, settings));
   }
@@ -146,6 +147,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   @Override
   public Receive<GroupMessage> createReceive() {
     return newReceiveBuilder()
+        .onMessage(GroupMessage.class, any -> failure.isPresent(), any -> onCoreFailed())
         .onMessage(RaftEnvelope.class, it -> step(it.toInput()))
         .onMessage(GroupCall.Propose.class, this::onPropose)
         .onMessageEquals(Turn.TAKE_LOCAL_PROPOSALS, this::onLocalProposals)
@@ -161,7 +163,6 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         .onMessage(TimerFired.class, this::onTimerFired)
         .onMessage(MachineWritable.class, this::onMachineWritable)
         .onMessageEquals(Turn.FLUSH, this::onFlush)
-        .onMessage(CoreFailed.class, this::onCoreFailed)
         .onMessage(StorageFailed.class, this::onStorageFailed)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -225,7 +226,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private Behavior<GroupMessage> onGetReplicaStatus(GroupCall.GetReplicaStatus request) {
     request
         .replyTo()
-        .tell(new GroupCall.ReplicaStatus(parts.self(), Optional.of(status.withFollowers())));
+        .tell(
+            new GroupCall.ReplicaStatus(
+                parts.self(), Optional.of(status.withFollowers()), Optional.empty()));
     return this;
   }
 
@@ -304,7 +307,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
       }
     } catch (RuntimeException e) {
       stopped = true;
-      self.tell(new CoreFailed(e));
+      failure = Optional.of(e);
+      self.tell(Turn.FLUSH);
     }
   }
 
@@ -352,8 +356,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   // Failure and shutdown.
 
-  private Behavior<GroupMessage> onCoreFailed(CoreFailed failed) {
-    throw failed.cause();
+  private Behavior<GroupMessage> onCoreFailed() {
+    throw failure.orElseThrow();
   }
 
   private Behavior<GroupMessage> onStorageFailed(StorageFailed failed) {

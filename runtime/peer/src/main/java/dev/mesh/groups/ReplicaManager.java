@@ -17,6 +17,7 @@ import dev.mesh.persistence.raftlog.RaftLogStore;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.GroupStatus;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.ActorInitializationException;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
@@ -62,6 +64,11 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
 
   /** The actor's name below the guardian. */
   public static final String NAME = "replication";
+
+  /**
+   * The longest reason in a replica's status, so that the statuses of many groups fit a message.
+   */
+  private static final int MAX_REASON_LENGTH = 250;
 
   public sealed interface Command {}
 
@@ -265,20 +272,40 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   }
 
   private Behavior<GroupMessage> unreadable(GroupId group, Throwable cause) {
-    LOG.error(
-        "This peer's replica of {} cannot be read or applied: {}. It takes no part in the group,"
-            + " and will be replaced by a copy once two other members are up to date; 'mesh status'"
-            + " says if that is impossible",
-        group,
-        cause.getMessage(),
-        cause);
+    // Pekko wraps what an actor throws while it starts.
+    Throwable thrown = cause instanceof ActorInitializationException ? cause.getCause() : cause;
+    Optional<String> entry = Optional.empty();
+    if (thrown instanceof UnreadableCommandException) {
+      String reason = String.valueOf(thrown.getMessage());
+      entry =
+          Optional.of(
+              reason.length() <= MAX_REASON_LENGTH
+                  ? reason
+                  : reason.substring(0, MAX_REASON_LENGTH) + "...");
+      LOG.error(
+          "This peer has stopped its replica of {}: {}. Restart the peer with a build that knows the"
+              + " command, usually the build of the other peers. Keep the data folder: the replica"
+              + " goes on from that entry",
+          group,
+          reason,
+          cause);
+    } else {
+      LOG.error(
+          "This peer's replica of {} cannot be read or applied: {}. It takes no part in the group,"
+              + " and will be replaced by a copy once two other members are up to date; 'mesh status'"
+              + " says if that is impossible",
+          group,
+          cause.getMessage(),
+          cause);
+    }
     return UnreadableReplica.create(
         new UnreadableReplica.Parts(
             group,
             environment.self(),
             environment.network().admin(),
             UnreadableReplica.CHECK_INTERVAL,
-            getContext().getSelf()));
+            getContext().getSelf(),
+            entry));
   }
 
   // Removing replicas.

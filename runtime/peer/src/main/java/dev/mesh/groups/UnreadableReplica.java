@@ -28,6 +28,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>Once enough other replicas are up to date, this actor asks the group to remove this peer. The
  * files are then erased, and the peer joins again as a learner that copies the state of the others.
  *
+ * <p>A replica that has stopped at an entry that this build cannot read is not replaced, because a
+ * copy would stop at such an entry, too. The replica waits for a restart with another build.
+ *
  * <p>In a mesh of two, the other replica alone cannot elect a leader, so the group cannot repair
  * itself. {@code mesh status} then tells the operator what to do.
  */
@@ -61,13 +64,16 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
    * @param self this peer
    * @param checkInterval the time between two checks whether the group can do without this replica
    * @param manager erases the replica once that is safe
+   * @param unreadableEntry the entry at which the replica has stopped, and why; empty if the
+   *     replica has failed in another way
    */
   record Parts(
       GroupId group,
       PeerId self,
       GroupAdmin admin,
       Duration checkInterval,
-      ActorRef<ReplicaManager.Command> manager) {}
+      ActorRef<ReplicaManager.Command> manager,
+      Optional<String> unreadableEntry) {}
 
   private final TimerScheduler<GroupMessage> timers;
   private final Parts parts;
@@ -82,7 +88,9 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
     super(context);
     this.timers = timers;
     this.parts = parts;
-    checkLater();
+    if (parts.unreadableEntry().isEmpty()) {
+      checkLater();
+    }
   }
 
   private void checkLater() {
@@ -102,7 +110,9 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
   }
 
   private Behavior<GroupMessage> onGetReplicaStatus(GroupCall.GetReplicaStatus request) {
-    request.replyTo().tell(new GroupCall.ReplicaStatus(parts.self(), Optional.empty()));
+    request
+        .replyTo()
+        .tell(new GroupCall.ReplicaStatus(parts.self(), Optional.empty(), parts.unreadableEntry()));
     return this;
   }
 

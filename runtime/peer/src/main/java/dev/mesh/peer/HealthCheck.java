@@ -77,7 +77,9 @@ public final class HealthCheck {
         .thenCombine(
             CompletableFuture.allOf(asked),
             (overviews, done) ->
-                Diagnosis.of(now, answers, overviews.stream().map(HealthCheck::check).toList()));
+                StoppedReplicas.addTo(
+                    Diagnosis.of(now, answers, overviews.stream().map(HealthCheck::check).toList()),
+                    overviews));
   }
 
   /** Asks a peer for the state of a task's handler. The stage does not fail. */
@@ -112,7 +114,7 @@ public final class HealthCheck {
         overview.leader(),
         voters(overview, voter -> true),
         voters(overview, HealthCheck::isUpToDate),
-        voters(overview, HealthCheck::isUnreadable));
+        voters(overview, HealthCheck::isDamaged));
   }
 
   private static Set<PeerId> voters(GroupOverview overview, Predicate<Member> condition) {
@@ -125,6 +127,11 @@ public final class HealthCheck {
 
   private static boolean isUpToDate(Member voter) {
     return voter.reachable() && !isUnreadable(voter) && voter.lag().orElse(0) <= MAX_LAG;
+  }
+
+  /** A replica that only waits for another build has intact data, and must not be given up. */
+  private static boolean isDamaged(Member voter) {
+    return isUnreadable(voter) && voter.unreadableEntry().isEmpty();
   }
 
   private static boolean isUnreadable(Member voter) {

@@ -17,10 +17,12 @@ import java.io.OutputStream;
  * this peer and their heartbeats. So a call must not block; if it takes longer than an election
  * time-out, this peer loses the leadership of the groups that it leads.
  *
- * <p><b>Failure.</b> If {@link #apply} throws an exception, every replica stops at this command,
- * and stops there again after a restart. So answer an invalid command with an error message
- * instead. An exception from a snapshot method stops only this replica, until its process restarts
- * or the mesh replaces the replica with a copy.
+ * <p><b>Failure.</b> If {@link #apply} throws an exception, the replica stops before this command,
+ * keeps its data, and applies the command again after a restart. So throw for a command that only a
+ * later version of the application can read, and never skip such a command or a field of it. But
+ * answer a caller's invalid command with an error, or that command stops every replica. An
+ * exception from a snapshot method stops only this replica, until its process restarts or the mesh
+ * replaces the replica with a copy.
  */
 public interface ReplicatedMachine {
   /**

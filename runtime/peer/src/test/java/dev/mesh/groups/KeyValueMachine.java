@@ -8,6 +8,7 @@ import dev.mesh.persistence.machine.StoredMachine;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.UnreadableCommandException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ final class KeyValueMachine extends StoredMachine {
 
   private final GroupStore store;
   private volatile boolean storing = true;
+  private boolean readsLists = true;
 
   KeyValueMachine(Store store, GroupId group) {
     this(GroupStore.open(store, group, FORMAT));
@@ -37,6 +39,12 @@ final class KeyValueMachine extends StoredMachine {
     return storing ? appliedIndex() : 0;
   }
 
+  /** Makes the machine play a build that knows, or does not know, values with commas. */
+  KeyValueMachine readsLists(boolean knowsLists) {
+    readsLists = knowsLists;
+    return this;
+  }
+
   /** Makes the machine pretend that it stores nothing. */
   void setStoring(boolean isStoring) {
     storing = isStoring;
@@ -50,7 +58,10 @@ final class KeyValueMachine extends StoredMachine {
     return keys;
   }
 
-  private static Bytes put(Bytes command, GroupChanges changes) {
+  private Bytes put(Bytes command, GroupChanges changes) {
+    if (!readsLists && command.asUtf8().contains(",")) {
+      throw new UnreadableCommandException("lists are unknown");
+    }
     String[] pair = command.asUtf8().split("=", 2);
     changes.put(pair[0].getBytes(StandardCharsets.UTF_8), Bytes.utf8(pair[1]));
     return Bytes.utf8(pair[0]);

@@ -80,6 +80,7 @@ class ReplicaManagerTest {
   private final Set<GroupId> erased = ConcurrentHashMap.newKeySet();
   private final AtomicReference<Throwable> failed = new AtomicReference<>();
   private final ReplicaProxy replicas = new ReplicaProxy();
+  private volatile boolean isOldBuild;
   private Store store;
   private ActorTestKit kit;
 
@@ -181,6 +182,27 @@ class ReplicaManagerTest {
   }
 
   @Test
+  void stopsAtAnEntryOfALaterBuildAndGoesOnFromThereAfterAnUpgrade() {
+    isOldBuild = true;
+    ActorRef<ReplicaManager.Command> manager = start(directory(1, ALONE, 0));
+    long index = join(propose(ONE, "k=1")).index() + 1;
+    propose(ONE, "k=2,3");
+    await().until(() -> isUnreadable(ONE));
+    assertEquals(
+        Optional.of("it cannot read entry " + index + " (lists are unknown)"),
+        statusOf(ONE).orElseThrow().unreadableEntry());
+    kit.stop(manager);
+    statuses.clear();
+
+    isOldBuild = false;
+    ReplicatedLogExtension logs = ReplicatedLogExtension.get(kit.system());
+    ReplicatedLog former = logs.log();
+    start(directory(1, ALONE, 0));
+    ReplicatedLog log = await().until(logs::log, it -> !it.equals(former));
+    assertEquals("2,3", join(log.query(ONE, index, Bytes.utf8("k"))).asUtf8());
+  }
+
+  @Test
   void keepsTheFilesOfAReplicaThatCannotBeRead() {
     kit.stop(start(directory(1, ALONE, 0)));
     byte[] firstBatch = {'B', 0, 1, 0, 0, 0, 0, 0, 0, 0, 1};
@@ -195,14 +217,18 @@ class ReplicaManagerTest {
   }
 
   private boolean isUnreadable(GroupId group) {
+    return statusOf(group).filter(it -> it.status().isEmpty()).isPresent();
+  }
+
+  private Optional<GroupCall.ReplicaStatus> statusOf(GroupId group) {
     TestProbe<GroupCall.ReplicaStatus> probe = kit.createTestProbe(GroupCall.ReplicaStatus.class);
     replicas
         .replica(group)
         .ifPresent(it -> it.tell(new GroupCall.GetReplicaStatus(group, probe.ref())));
     try {
-      return probe.receiveMessage(Duration.ofMillis(200)).status().isEmpty();
+      return Optional.of(probe.receiveMessage(Duration.ofMillis(200)));
     } catch (AssertionError silent) { // the replica has just stopped
-      return false;
+      return Optional.empty();
     }
   }
 
@@ -262,7 +288,7 @@ class ReplicaManagerTest {
                 store,
                 directory,
                 settings,
-                (group, name) -> new KeyValueMachine(store, group),
+                (group, name) -> new KeyValueMachine(store, group).readsLists(!isOldBuild),
                 new PeerAdmission(SELF, MESH, 0, directory),
                 new ReplicaManager.Network(
                     refs,

@@ -3,6 +3,7 @@ package dev.mesh.groups;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.groups.calls.GroupAdmin;
+import dev.mesh.groups.calls.GroupCall;
 import dev.mesh.groups.calls.GroupMessage;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
@@ -10,6 +11,7 @@ import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.raft.log.Membership;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -63,9 +65,14 @@ class UnreadableReplicaTest {
   }
 
   private ActorRef<GroupMessage> start(Group group) {
+    return start(group, Optional.empty());
+  }
+
+  private ActorRef<GroupMessage> start(Group group, Optional<String> unreadableEntry) {
     return kit.spawn(
         UnreadableReplica.create(
-            new UnreadableReplica.Parts(GROUP, SELF, group, Duration.ofMillis(1), manager.ref())));
+            new UnreadableReplica.Parts(
+                GROUP, SELF, group, Duration.ofMillis(1), manager.ref(), unreadableEntry)));
   }
 
   @Test
@@ -83,6 +90,17 @@ class UnreadableReplicaTest {
     for (int i = 0; i < 5; i++) {
       group.asked.receiveMessage();
     }
+    assertEquals(Membership.of(List.of(A, B, SELF)), group.members);
+  }
+
+  @Test
+  void keepsItsDataAndSaysWhyIfItWaitsForAnotherBuild() {
+    Group group = new Group(Set.of(B));
+    Optional<String> reason = Optional.of("it cannot read entry 7");
+    TestProbe<GroupCall.ReplicaStatus> inspector = kit.createTestProbe();
+    start(group, reason).tell(new GroupCall.GetReplicaStatus(GROUP, inspector.ref()));
+    inspector.expectMessage(new GroupCall.ReplicaStatus(SELF, Optional.empty(), reason));
+    manager.expectNoMessage(Duration.ofMillis(200));
     assertEquals(Membership.of(List.of(A, B, SELF)), group.members);
   }
 

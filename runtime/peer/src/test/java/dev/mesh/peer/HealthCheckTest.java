@@ -7,6 +7,7 @@ import dev.mesh.groups.admin.GroupOverview.Member;
 import dev.mesh.groups.admin.GroupOverview.MemberRole;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.GroupCheck;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +33,27 @@ class HealthCheckTest {
     assertEquals(Set.of(damaged), check.unreadable());
   }
 
+  @Test
+  void tellsOperatorsToUpgradeAStoppedReplicaAndNotToGiveItUp() {
+    Optional<MemberRole> role = Optional.of(MemberRole.UNREADABLE);
+    Optional<String> reason = Optional.of("it cannot read entry 7");
+    Member old = new Member(new PeerId("old"), role, true, true, NONE, NONE, NONE, reason);
+    GroupOverview group =
+        new GroupOverview(
+            new GroupId(1), "", List.of(old), Optional.empty(), NONE, NONE, NONE, NONE);
+    assertEquals(Set.of(), HealthCheck.check(group).unreadable());
+    assertEquals(Set.of(), HealthCheck.check(group).upToDate());
+
+    Diagnosis healthy =
+        new Diagnosis(Diagnosis.Status.HEALTHY, List.of(), List.of(), Optional.empty());
+    Diagnosis found = StoppedReplicas.addTo(healthy, List.of(group));
+    assertEquals(Diagnosis.Status.DEGRADED, found.status());
+    assertEquals(
+        "old has stopped its replica of group 1: it cannot read entry 7",
+        found.problems().get(0).what());
+  }
+
   private static Member member(PeerId peer, MemberRole role) {
-    return new Member(peer, Optional.of(role), true, true, NONE, NONE, NONE);
+    return new Member(peer, Optional.of(role), true, true, NONE, NONE, NONE, Optional.empty());
   }
 }

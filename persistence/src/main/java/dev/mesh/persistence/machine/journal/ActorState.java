@@ -83,6 +83,7 @@ final class ActorState {
     state.save = SnapshotKey.readFrom(in);
     state.nextPart = in.i32();
     state.parts = in.i32();
+    in.end();
     return state;
   }
 

@@ -27,7 +27,7 @@ public record JournalAnswer(Status status, long epoch, long highestSeqNr, long d
     CONFLICT,
     /** An earlier event or snapshot part is missing. */
     GAP,
-    /** The received bytes are damaged. */
+    /** A checksum is wrong, an append has no events, or the persistence id is too long. */
     DAMAGED
   }
 

@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.UnreadableCommandException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -179,8 +180,8 @@ public sealed interface JournalCommand {
   /**
    * Decodes a command.
    *
-   * @throws MalformedException if the command is damaged
-   * @throws IllegalStateException if this version does not know the format or kind
+   * @throws MalformedException if bytes are missing or left over
+   * @throws UnreadableCommandException if this build does not know the format or kind
    */
   static JournalCommand decode(Bytes command) {
     BinaryReader in = new BinaryReader(command);
@@ -197,7 +198,8 @@ public sealed interface JournalCommand {
     if (kind == Claim.KIND) {
       return new Claim(in.text(), in.uuid());
     } else if (kind == Append.KIND) {
-      return new Append(in.text(), in.i64(), in.text(), in.i64(), in.i32(), events(in));
+      return new Append(
+          in.text(), in.i64(), in.text(), in.i64(), in.i32(), in.list(BinaryReader::bytes));
     } else if (kind == DeleteTo.KIND) {
       return new DeleteTo(in.text(), in.i64(), in.i64());
     } else if (kind == SaveSnapshotPart.KIND) {
@@ -216,18 +218,6 @@ public sealed interface JournalCommand {
     throw unknown("kind " + kind);
   }
 
-  private static List<Bytes> events(BinaryReader in) {
-    int count = in.count();
-    if (count == 0) {
-      throw new MalformedException("an append contains no events");
-    }
-    List<Bytes> events = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      events.add(in.bytes());
-    }
-    return events;
-  }
-
   private static List<SnapshotKey> keys(BinaryReader in) {
     int count = in.count();
     List<SnapshotKey> keys = new ArrayList<>(count);
@@ -237,9 +227,7 @@ public sealed interface JournalCommand {
     return keys;
   }
 
-  private static IllegalStateException unknown(String what) {
-    return new IllegalStateException(
-        "a command of the journal has the unknown %s; run the version that the other peers run"
-            .formatted(what));
+  private static UnreadableCommandException unknown(String what) {
+    return new UnreadableCommandException("a command of the journal has the unknown " + what);
   }
 }

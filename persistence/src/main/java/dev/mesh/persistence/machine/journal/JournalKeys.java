@@ -1,6 +1,6 @@
 package dev.mesh.persistence.machine.journal;
 
-import dev.mesh.protocols.BinaryReader;
+import dev.mesh.persistence.machine.NameTooLongException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -121,8 +121,7 @@ final class JournalKeys {
   private static byte[] utf8(String persistenceId) {
     byte[] id = persistenceId.getBytes(StandardCharsets.UTF_8);
     if (id.length > MAX_ID_BYTES) {
-      throw new BinaryReader.MalformedException(
-          "a persistence id has %d bytes, more than %d".formatted(id.length, MAX_ID_BYTES));
+      throw new NameTooLongException("a persistence id", id.length, MAX_ID_BYTES);
     }
     return id;
   }

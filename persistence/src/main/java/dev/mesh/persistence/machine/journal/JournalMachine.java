@@ -3,8 +3,8 @@ package dev.mesh.persistence.machine.journal;
 import dev.mesh.persistence.machine.GroupChanges;
 import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.MachinePart;
+import dev.mesh.persistence.machine.NameTooLongException;
 import dev.mesh.persistence.machine.journal.JournalAnswer.Status;
-import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 
 /**
@@ -55,7 +55,7 @@ public final class JournalMachine implements MachinePart {
   public Bytes apply(Bytes command, GroupChanges changes) {
     try {
       return apply(JournalCommand.decode(command), changes).encode();
-    } catch (MalformedException e) {
+    } catch (NameTooLongException e) {
       return DAMAGED.encode();
     }
   }
@@ -84,6 +84,9 @@ public final class JournalMachine implements MachinePart {
   }
 
   private JournalAnswer apply(JournalCommand command, GroupChanges changes) {
+    if (command instanceof JournalCommand.Append it && it.events().isEmpty()) {
+      return DAMAGED;
+    }
     ActorState actor = actors.get(command.persistenceId());
     if (command instanceof JournalCommand.Claim it) {
       return actor.answer(claim(it, actor));

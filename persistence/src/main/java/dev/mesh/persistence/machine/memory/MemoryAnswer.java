@@ -26,7 +26,7 @@ public record MemoryAnswer(Status status, long number, long detail) {
     MISMATCH,
     /** There was nothing to delete. */
     NOT_FOUND,
-    /** The received bytes are not a valid command. */
+    /** A name in the command is too long to be stored. */
     DAMAGED,
     /** Another key would exceed the {@link MemoryLimits}. Nothing was changed. */
     TOO_MANY_KEYS,

@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.UnreadableCommandException;
 import java.util.List;
 
 /**
@@ -208,8 +209,8 @@ public sealed interface MemoryCommand {
   /**
    * Decodes a command.
    *
-   * @throws MalformedException if the command is damaged
-   * @throws IllegalStateException if this version does not know the format or kind
+   * @throws MalformedException if bytes are missing or left over
+   * @throws UnreadableCommandException if this build does not know the format or kind
    */
   static MemoryCommand decode(Bytes command) {
     BinaryReader in = new BinaryReader(command);
@@ -234,10 +235,7 @@ public sealed interface MemoryCommand {
     };
   }
 
-  private static IllegalStateException unknown(String what) {
-    return new IllegalStateException(
-        ("a command of the shared memory has the unknown %s;"
-                + " run the version that the other peers run")
-            .formatted(what));
+  private static UnreadableCommandException unknown(String what) {
+    return new UnreadableCommandException("a command of the shared memory has the unknown " + what);
   }
 }

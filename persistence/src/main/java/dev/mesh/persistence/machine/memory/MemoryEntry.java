@@ -30,6 +30,6 @@ public record MemoryEntry(long version, Bytes value, Lifetime lifetime) {
   }
 
   static MemoryEntry decode(Bytes stored) {
-    return readFrom(new BinaryReader(stored));
+    return BinaryReader.readWhole(stored, MemoryEntry::readFrom);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mesh.persistence.machine.memory;
 
-import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.persistence.machine.NameTooLongException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -151,8 +151,7 @@ final class MemoryKeys {
   private static byte[] name(ByteBuffer out, String namespace, String key) {
     byte[] space = utf8(namespace);
     if (space.length > MAX_NAMESPACE_BYTES) {
-      throw new MalformedException(
-          "a namespace has %d bytes, more than %d".formatted(space.length, MAX_NAMESPACE_BYTES));
+      throw new NameTooLongException("a namespace", space.length, MAX_NAMESPACE_BYTES);
     }
     return out.putShort((short) space.length).put(space).put(utf8(key)).array();
   }

@@ -3,12 +3,12 @@ package dev.mesh.persistence.machine.memory;
 import dev.mesh.persistence.machine.GroupChanges;
 import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.MachinePart;
+import dev.mesh.persistence.machine.NameTooLongException;
 import dev.mesh.persistence.machine.WriteBackCache;
 import dev.mesh.persistence.machine.memory.MemoryAnswer.Status;
 import dev.mesh.persistence.machine.memory.MemoryChange.Kind;
 import dev.mesh.persistence.machine.memory.MemoryChange.Row;
 import dev.mesh.persistence.machine.memory.MemoryCommand.Transact;
-import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public final class MemoryMachine implements MachinePart {
   public Bytes apply(Bytes command, GroupChanges changes) {
     try {
       return apply(MemoryCommand.decode(command), changes).encode();
-    } catch (MalformedException e) {
+    } catch (NameTooLongException e) {
       return new MemoryAnswer(Status.DAMAGED, 0).encode();
     }
   }

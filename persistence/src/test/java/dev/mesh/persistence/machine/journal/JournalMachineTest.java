@@ -14,6 +14,8 @@ import dev.mesh.persistence.machine.journal.JournalQuery.IdsPage;
 import dev.mesh.persistence.machine.journal.JournalQuery.SlicesPage;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
+import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.nio.file.Path;
@@ -120,9 +122,18 @@ class JournalMachineTest {
         new JournalCommand.Append(ID, epoch, "w", 1, good.checksum() + 1, good.events());
     assertEquals(DAMAGED, probe.apply(damaged).status());
     Bytes encoded = good.encode();
-    assertEquals(DAMAGED, probe.applyBytes(encoded.slice(0, encoded.length() - 1)).status());
+    assertEquals(DAMAGED, probe.append(ID, epoch, "w", 1));
+    assertEquals(DAMAGED, probe.append("x".repeat(70_000), epoch, "w", 1, "a"));
     assertEquals(DONE, probe.applyBytes(encoded).status());
     assertEquals(List.of("a"), probe.events(ID));
+  }
+
+  @Test
+  void stopsAtACommandWithAnUnknownField() {
+    Bytes append = MachineProbe.command(ID, epoch, "w", 1, "a").encode();
+    Bytes longer = new BinaryWriter(64).append(append).u8(1).done();
+    assertThrows(MalformedException.class, () -> probe.applyBytes(longer));
+    assertEquals(List.of(), probe.events(ID));
   }
 
   @Test

@@ -16,6 +16,8 @@ import dev.mesh.persistence.machine.memory.MemoryQuery.ChangesPage;
 import dev.mesh.persistence.machine.memory.MemoryQuery.Page;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
+import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,9 +89,24 @@ class MemoryMachineTest {
   }
 
   @Test
-  void answersDamagedCommandsAndStopsAtUnknownOnes() {
+  void refusesANamespaceThatIsTooLongAndGoesOn() {
+    Bytes delete = new MemoryCommand.Delete("x".repeat(70_000), "k", ANY).encode();
+    assertEquals(Status.DAMAGED, probe.apply(delete).get(0).status());
+    assertEquals(1, probe.put("k", "a"));
+  }
+
+  @Test
+  void storesNothingOfAnEntryWithAnUnknownField() {
+    Bytes longer = new BinaryWriter(64).append(put("k", ANY, "b")).u8(1).done();
+    assertThrows(MalformedException.class, () -> probe.apply(put("k", ANY, "a"), longer));
+    assertThrows(IllegalStateException.class, () -> probe.machine.advance(1));
+    assertEquals(0, probe.machine.appliedIndex());
+    assertEquals(Optional.empty(), probe.get("k"));
+  }
+
+  @Test
+  void stopsAtUnknownCommands() {
     Bytes good = put("k", ANY, "a");
-    assertEquals(Status.DAMAGED, probe.apply(good.slice(0, good.length() - 1)).get(0).status());
     byte[] unknown = good.toArray();
     unknown[0]++;
     assertThrows(IllegalStateException.class, () -> probe.apply(Bytes.wrap(unknown)));

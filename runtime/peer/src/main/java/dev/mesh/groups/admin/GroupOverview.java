@@ -49,6 +49,8 @@ public record GroupOverview(
    *     leader knows
    * @param applied the last entry that the member's state machine has applied
    * @param lag the number of the leader's entries that come after {@code match}
+   * @param unreadableEntry the entry at which the replica has stopped because its build cannot read
+   *     the entry, and why
    */
   public record Member(
       PeerId peer,
@@ -57,7 +59,8 @@ public record GroupOverview(
       boolean reachable,
       OptionalLong match,
       OptionalLong applied,
-      OptionalLong lag) {}
+      OptionalLong lag,
+      Optional<String> unreadableEntry) {}
 
   /** The role of a member in its group. */
   public enum MemberRole {
@@ -109,7 +112,15 @@ public record GroupOverview(
     Optional<GroupStatus> status = answer.flatMap(ReplicaStatus::status);
     if (answer.isPresent() && status.isEmpty()) {
       OptionalLong none = OptionalLong.empty();
-      return new Member(peer, Optional.of(MemberRole.UNREADABLE), voter, true, none, none, none);
+      return new Member(
+          peer,
+          Optional.of(MemberRole.UNREADABLE),
+          voter,
+          true,
+          none,
+          none,
+          none,
+          answer.get().unreadableEntry());
     }
     Optional<Long> match = leader.flatMap(it -> matchOf(peer, it));
     return new Member(
@@ -119,7 +130,8 @@ public record GroupOverview(
         answer.isPresent(),
         optional(match),
         optional(status.map(it -> it.log().appliedIndex())),
-        optional(match.map(index -> leader.orElseThrow().log().lastIndex() - index)));
+        optional(match.map(index -> leader.orElseThrow().log().lastIndex() - index)),
+        Optional.empty());
   }
 
   private static Optional<MemberRole> role(

@@ -1,5 +1,6 @@
 package dev.mesh.groups.calls;
 
+import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -37,18 +38,21 @@ public final class CommandBatch {
     return Bytes.wrap(batch);
   }
 
+  /**
+   * Returns the commands of a batch.
+   *
+   * @throws BinaryReader.MalformedException if this build cannot read the batch in full
+   */
   public static List<Bytes> split(Bytes batch) {
-    ByteBuffer in = batch.buffer();
-    byte version = in.get();
+    BinaryReader in = new BinaryReader(batch);
+    int version = in.u8();
     if (version != VERSION) {
-      throw new IllegalStateException(
-          "a batch of commands has format " + version + "; this version reads " + VERSION);
+      throw new BinaryReader.MalformedException(
+          "a batch of commands has the unknown format " + version);
     }
     List<Bytes> commands = new ArrayList<>();
-    while (in.hasRemaining()) {
-      int length = in.getInt();
-      commands.add(batch.slice(in.position(), length));
-      in.position(in.position() + length);
+    while (in.hasMore()) {
+      commands.add(in.bytes());
     }
     return commands;
   }

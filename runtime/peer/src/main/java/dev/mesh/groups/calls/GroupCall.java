@@ -43,8 +43,12 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
    * The status of a replica, whatever its role.
    *
    * @param status empty if the replica cannot be read
+   * @param unreadableEntry present if the replica has stopped at a committed entry that its build
+   *     cannot read; says which entry, and why
    */
-  record ReplicaStatus(PeerId replica, Optional<GroupStatus> status) implements WireMessage {}
+  record ReplicaStatus(
+      PeerId replica, Optional<GroupStatus> status, Optional<String> unreadableEntry)
+      implements WireMessage {}
 
   /** Changes the group's members. The leader answers once the change is committed. */
   record Reconfigure(GroupId group, Membership next, ActorRef<AdminReply> replyTo)

@@ -55,7 +55,10 @@ class GroupOverviewTest {
         "",
         FIRST,
         Arrays.stream(answers)
-            .map(status -> new GroupCall.ReplicaStatus(status.replica(), Optional.of(status)))
+            .map(
+                status ->
+                    new GroupCall.ReplicaStatus(
+                        status.replica(), Optional.of(status), Optional.empty()))
             .toList());
   }
 
@@ -86,7 +89,8 @@ class GroupOverviewTest {
         reachable,
         OptionalLong.of(match),
         applied,
-        OptionalLong.of(lag));
+        OptionalLong.of(lag),
+        Optional.empty());
   }
 
   @Test
@@ -107,7 +111,10 @@ class GroupOverviewTest {
   void showsAReplicaThatCannotBeRead() {
     GroupOverview group =
         GroupOverview.of(
-            GROUP, "", FIRST, List.of(new GroupCall.ReplicaStatus(B, Optional.empty())));
+            GROUP,
+            "",
+            FIRST,
+            List.of(new GroupCall.ReplicaStatus(B, Optional.empty(), Optional.empty())));
     Member unreadable = group.members().get(1);
     assertEquals(Optional.of(MemberRole.UNREADABLE), unreadable.role());
     assertTrue(unreadable.reachable());
