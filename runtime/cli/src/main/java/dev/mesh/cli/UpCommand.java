@@ -10,9 +10,7 @@ import dev.mesh.node.MeshNode;
 import dev.mesh.node.NodeException;
 import dev.mesh.persistence.Failures;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,7 +33,7 @@ class UpCommand implements Callable<Integer> {
       Doctor doctor = new Doctor(settings);
       doctor.logMachine();
       MeshNode node = MeshNode.start(settings, doctor::logSeeds);
-      Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "mesh-stop"));
+      PeerExit.install(node);
       LoggerFactory.getLogger(UpCommand.class)
           .info("This peer serves clients and its live page at {}; Ctrl-C stops it", node.url());
       onStarted(node);
@@ -48,20 +46,9 @@ class UpCommand implements Callable<Integer> {
       throw new CliException(wrongSetting ? ExitCode.WRONG_USAGE : ExitCode.FAILED, e.getMessage());
     } catch (CompletionException e) {
       throw new CliException(ExitCode.FAILED, Failures.describe(e));
-    }
-  }
-
-  /**
-   * Stops the peer after a signal. Then halts the JVM, so that the process exits with 0 instead of
-   * the signal's exit code.
-   */
-  private static void stop(MeshNode node) {
-    if (!node.ended().toCompletableFuture().isDone()) {
-      CompletableFuture.runAsync(node::close)
-          .completeOnTimeout(null, node.stopTimeout().toMillis(), TimeUnit.MILLISECONDS)
-          .handle((done, failure) -> null)
-          .join();
-      Runtime.getRuntime().halt(ExitCode.DONE);
+    } catch (Error e) { // the peer's threads would keep the process alive
+      LoggerFactory.getLogger(UpCommand.class).error("This peer cannot start", e);
+      throw new CliException(ExitCode.FAILED, Failures.describe(e));
     }
   }
 

@@ -65,6 +65,9 @@ public final class MeshNode implements AutoCloseable {
    */
   private static final Duration STOP_TIMEOUT = Duration.ofMillis(2400);
 
+  /** How long a stop after a failure may take. A broken part may never confirm its end. */
+  private static final Duration FAILED_STOP_TIMEOUT = Duration.ofSeconds(15);
+
   private final Config config;
   private final NodeSettings settings;
   private final OpenStores.Lease store;
@@ -225,6 +228,7 @@ public final class MeshNode implements AutoCloseable {
           HttpServer.start(api, httpSettings, scheduler, address::close)
               .toCompletableFuture()
               .join();
+      http.ended().thenRunAsync(() -> onUnexpectedEnd("the HTTP server"), lifecycle);
       watch(started);
     }
   }
@@ -260,6 +264,19 @@ public final class MeshNode implements AutoCloseable {
     started.ready().thenAcceptAsync(milestones::onReady, lifecycle);
     started.failed().thenAcceptAsync(this::fail, lifecycle);
     started.left().thenRunAsync(this::hasLeft, lifecycle);
+    started.system().getWhenTerminated().thenRunAsync(() -> onTerminated(started), lifecycle);
+  }
+
+  private void onTerminated(Mesh terminated) {
+    if (mesh == terminated) { // else the node has replaced it
+      onUnexpectedEnd("the actor system");
+    }
+  }
+
+  private void onUnexpectedEnd(String part) {
+    if (!stopping.get()) {
+      fail(new IllegalStateException(part + " has ended by itself; the log above says why"));
+    }
   }
 
   /** Terminates the actor system, then starts a new one on the same store. */
@@ -274,7 +291,7 @@ public final class MeshNode implements AutoCloseable {
     try {
       SystemStop.terminate(old.system());
       startAgain();
-    } catch (NodeException e) {
+    } catch (NodeException | Error e) {
       fail(e);
     }
   }
@@ -297,6 +314,8 @@ public final class MeshNode implements AutoCloseable {
   private void fail(Throwable cause) {
     LOG.error("This peer is stopping because of an error: {}", Failures.describe(cause));
     end(cause);
+    CompletableFuture.delayedExecutor(FAILED_STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .execute(() -> ended.completeExceptionally(cause));
   }
 
   /**
@@ -331,7 +350,11 @@ public final class MeshNode implements AutoCloseable {
     if (!stopping.getAndSet(true)) {
       lifecycle.execute(
           () -> {
-            shutDown(cause == null && !isAborted);
+            try {
+              shutDown(cause == null && !isAborted);
+            } catch (RuntimeException | Error e) {
+              LOG.error("This peer did not stop in order", e);
+            }
             if (cause == null) {
               ended.complete(null);
             } else {
@@ -360,7 +383,7 @@ public final class MeshNode implements AutoCloseable {
     if (last != null && isAborted) {
       last.system().terminate();
       last.system().getWhenTerminated().toCompletableFuture().join();
-    } else if (last != null) {
+    } else if (last != null && !last.system().whenTerminated().isCompleted()) {
       SystemStop.shutDown(last.system(), answered);
     }
     answered.toCompletableFuture().join();

@@ -159,8 +159,16 @@ public final class HttpServer {
     return binding.localAddress();
   }
 
+  /** Returns a stage that completes when the server has ended, by {@link #stop} or by a fault. */
+  public CompletionStage<Void> ended() {
+    return system.getWhenTerminated().thenAccept(terminated -> {});
+  }
+
   /** Stops the server. Running requests have 0.4 seconds to finish; new ones are refused. */
   public CompletionStage<Void> stop() {
+    if (system.whenTerminated().isCompleted()) {
+      return ended();
+    }
     CompletableFuture.delayedExecutor(REQUEST_GRACE.toMillis(), TimeUnit.MILLISECONDS)
         .execute(OpenCalls.get(system)::end);
     return binding

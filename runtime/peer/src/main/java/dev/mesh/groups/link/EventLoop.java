@@ -27,8 +27,14 @@ public final class EventLoop extends AbstractExecutorService {
   private static final long CLOSE_SECONDS = 2;
 
   private final EventLoopGroup group;
+  private final Thread.UncaughtExceptionHandler onError;
 
-  EventLoop(String threadName) {
+  /**
+   * @param onError gets an {@link Error} from a task. Netty would only log the error, and an actor
+   *     would continue after half a step
+   */
+  EventLoop(String threadName, Thread.UncaughtExceptionHandler onError) {
+    this.onError = onError;
     group =
         new MultiThreadIoEventLoopGroup(
             1,
@@ -67,13 +73,21 @@ public final class EventLoop extends AbstractExecutorService {
 
   @Override
   public void execute(Runnable task) {
-    group.execute(task);
+    group.execute(() -> run(task));
   }
 
   /** Runs {@code task} on the loop after {@code delayNanos}, unless the loop ends before. */
   @SuppressWarnings("FutureReturnValueIgnored")
   public void schedule(Runnable task, long delayNanos) {
-    group.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    group.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  private void run(Runnable task) {
+    try {
+      task.run();
+    } catch (Error e) {
+      onError.uncaughtException(Thread.currentThread(), e);
+    }
   }
 
   @Override

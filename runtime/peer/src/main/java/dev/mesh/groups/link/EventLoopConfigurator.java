@@ -13,9 +13,12 @@ public final class EventLoopConfigurator extends ExecutorServiceConfigurator {
     super(config, prerequisites);
   }
 
-  /** Ignores Pekko's thread factory, because Netty keeps its buffers in its own threads. */
+  /**
+   * Takes only the handler of fatal errors from Pekko's thread factory, because Netty keeps its
+   * buffers in its own threads.
+   */
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory factory) {
-    return () -> new EventLoop(id);
+    return () -> new EventLoop(id, factory.newThread(() -> {}).getUncaughtExceptionHandler());
   }
 }

@@ -77,7 +77,7 @@ final class LinkEndpoints implements AutoCloseable {
     final LinkTransport links;
 
     private Endpoint(PeerId self, MeshId mesh, int port, LinkTls tls) {
-      loop = new EventLoop("test-loop-" + self.value());
+      loop = new EventLoop("test-loop-" + self.value(), Thread.currentThread().getThreadGroup());
       links =
           LinkTransport.open(
               new LinkTransport.Settings(
