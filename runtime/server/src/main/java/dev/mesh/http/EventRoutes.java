@@ -9,6 +9,7 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.EventJson;
+import dev.mesh.persistence.Errors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +94,7 @@ final class EventRoutes extends AllDirectives {
     Reader reader = new Reader(after);
     return ServerSentEvents.response(
         follow(query.getOrDefault("follow", "true"))
-            ? news().mapConcat(any -> reader.readNew())
+            ? news().mapConcat(any -> Errors.contain(reader::readNew))
             : Source.from(reader.readNew()));
   }
 

@@ -4,6 +4,7 @@ import dev.mesh.http.access.Caller;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.MemoryJson;
 import dev.mesh.memory.Change;
+import dev.mesh.persistence.Errors;
 import java.util.Locale;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -18,7 +19,8 @@ final class MemoryEvents {
   private MemoryEvents() {}
 
   static HttpResponse response(Source<Change, NotUsed> changes, Caller caller) {
-    return ServerSentEvents.response(changes.map(change -> event(change, caller)));
+    return ServerSentEvents.response(
+        changes.map(change -> Errors.contain(() -> event(change, caller))));
   }
 
   private static ByteString event(Change change, Caller caller) {

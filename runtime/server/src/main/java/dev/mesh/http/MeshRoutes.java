@@ -9,12 +9,14 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.mcp.McpRoute;
+import dev.mesh.persistence.Errors;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.ExceptionHandler;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.RejectionHandler;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.http.javadsl.server.directives.RouteAdapter;
 
 /**
  * The map of a peer's HTTP routes. Each group of routes has a class of its own:
@@ -69,19 +71,30 @@ final class MeshRoutes extends AllDirectives {
   Route route() {
     Route version1 = concat(adminRoutes(), access.changesNeed(Role.WORK, workRoutes()));
     McpRoute mcp = new McpRoute(mesh, bodies); // each tool checks the role that it needs
-    LiveRoutes live =
-        new LiveRoutes(pathPrefix("v1", () -> version1).seal(rejections(), failures()), system);
-    return metrics.timed(
+    LiveRoutes live = new LiveRoutes(sealed(pathPrefix("v1", () -> version1)), system);
+    Route forCallers =
         concat(
+            pathPrefix("v1", () -> version1),
+            path(PathMatchers.segment("v1").slash("live"), live::route),
+            path("metrics", metrics::scrape),
+            path("mcp", mcp::route));
+    return metrics.timed(
+        sealed(
+            concat(
                 new PageRoutes().route(),
                 path(PathMatchers.segment("v1").slash("ready"), status::ready),
-                access.identified(
-                    concat(
-                        pathPrefix("v1", () -> version1),
-                        path(PathMatchers.segment("v1").slash("live"), live::route),
-                        path("metrics", metrics::scrape),
-                        path("mcp", mcp::route))))
-            .seal(rejections(), failures()));
+                // After a token was looked up, these routes run in another task of the dispatcher.
+                access.identified(withoutErrors(forCallers)))));
+  }
+
+  private Route sealed(Route routes) {
+    return withoutErrors(routes).seal(rejections(), failures());
+  }
+
+  /** Turns an {@link Error} in {@code routes} into an exception, which ends only its request. */
+  private static Route withoutErrors(Route routes) {
+    var inner = routes.asScala();
+    return RouteAdapter.asJava(request -> Errors.contain(() -> inner.apply(request)));
   }
 
   private Route adminRoutes() {

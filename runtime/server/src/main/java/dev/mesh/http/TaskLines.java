@@ -5,6 +5,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.LineSplitter;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.persistence.Errors;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
@@ -51,7 +52,7 @@ final class TaskLines {
         .map(TaskLines::read)
         .groupedWeightedWithin(
             settings.batchBytes(), settings.batchTasks(), line -> (long) line.size(), BATCH_DELAY)
-        .mapAsync(1, this::submit)
+        .mapAsync(1, batch -> Errors.contain(() -> submit(batch)))
         .buffer(MAX_BUFFERED_ANSWERS, OverflowStrategy.backpressure());
   }
 
@@ -63,8 +64,8 @@ final class TaskLines {
                   () ->
                       new Problem(
                           413, "too-large", "the line is longer than mesh.http.max-body allows"));
-      return new Line(
-          line.number(), json.length(), Optional.of(TaskJson.parse(json.toArray())), null);
+      Task task = Errors.contain(() -> TaskJson.parse(json.toArray()));
+      return new Line(line.number(), json.length(), Optional.of(task), null);
     } catch (RuntimeException e) {
       return new Line(line.number(), 0, Optional.empty(), Problem.of(e));
     }

@@ -1,5 +1,6 @@
 package dev.mesh.mcp;
 
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.mcp.tools.Agent;
@@ -37,10 +38,14 @@ final class Endpoint {
   CompletionStage<HttpResponse> answer(Agent agent, HttpRequest http, String body) {
     try {
       return JsonRpc.deserializeMessage(Sdk.JSON, body) instanceof JSONRPCRequest request
-          ? answer(agent, http, request).toFuture()
+          ? Sdk.toStage(answer(agent, http, request))
           : CompletableFuture.completedStage(
               HttpResponse.create().withStatus(StatusCodes.ACCEPTED));
     } catch (IOException e) {
+      if (e instanceof StreamConstraintsException limit) {
+        String why = "the JSON is too deep or too long: " + limit.getOriginalMessage();
+        return error(null, ErrorCodes.PARSE_ERROR, why).toFuture();
+      }
       return error(null, ErrorCodes.PARSE_ERROR, "the body is not JSON").toFuture();
     } catch (JsonRpc.InvalidMessageException e) {
       return error(

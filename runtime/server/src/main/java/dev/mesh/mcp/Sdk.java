@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import dev.mesh.persistence.Failures;
 import io.modelcontextprotocol.common.McpTransportContext;
 import io.modelcontextprotocol.json.McpJsonMapper;
 import io.modelcontextprotocol.json.jackson2.JacksonMcpJsonMapper;
@@ -13,7 +14,9 @@ import io.modelcontextprotocol.json.schema.JsonSchemaValidator;
 import io.modelcontextprotocol.json.schema.jackson2.DefaultJsonSchemaValidator;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** The helpers for the MCP SDK that {@link LegacyServer} and {@link ModernServer} share. */
 final class Sdk {
@@ -24,6 +27,7 @@ final class Sdk {
   static final JsonSchemaValidator SCHEMAS = new DefaultJsonSchemaValidator();
 
   private static final String AGENT = "agent";
+  private static final String THROWN = "mesh.thrown";
 
   private Sdk() {}
 
@@ -42,7 +46,35 @@ final class Sdk {
 
   static Mono<ObjectNode> call(
       Tools tools, McpTransportContext context, String name, Map<String, Object> arguments) {
-    return Mono.fromCompletionStage(
-        tools.call(agentOf(context), name, (ObjectNode) tree(arguments)));
+    return fromStage(tools.call(agentOf(context), name, (ObjectNode) tree(arguments)));
+  }
+
+  /**
+   * Converts a stage, for a chain that ends in {@link #toStage}. Reactor does not signal a stack
+   * overflow or a linkage error in a later operator, but throws the error at the thread that has
+   * completed the stage. This method passes such an error on, or the request would get no answer.
+   */
+  static <T> Mono<T> fromStage(CompletionStage<T> stage) {
+    return Mono.create(
+        sink ->
+            stage
+                .handle(
+                    (value, failure) -> {
+                      if (failure == null) {
+                        sink.success(value);
+                      } else {
+                        sink.error(Failures.unwrap(failure));
+                      }
+                      return null;
+                    })
+                .exceptionally(
+                    thrown -> sink.contextView().<Sinks.Empty<?>>get(THROWN).tryEmitError(thrown)));
+  }
+
+  /** Runs the chain that answers one request. */
+  static <T> CompletionStage<T> toStage(Mono<T> answer) {
+    Sinks.Empty<T> thrown = Sinks.empty();
+    return Mono.firstWithSignal(answer.contextWrite(it -> it.put(THROWN, thrown)), thrown.asMono())
+        .toFuture();
   }
 }

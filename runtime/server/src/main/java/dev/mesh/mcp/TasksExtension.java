@@ -100,8 +100,8 @@ final class TasksExtension implements McpFeature {
       throw McpException.missingClientCapability(
           McpSchema.ClientCapabilities.builder().extensions(Map.of(ID, Map.of())).build());
     }
-    return Mono.fromFuture(
-            () -> answer(context, Sdk.tree(params).path("taskId").asText()).toCompletableFuture())
+    return Mono.defer(
+            () -> Sdk.fromStage(answer(context, Sdk.tree(params).path("taskId").asText())))
         .onErrorMap(failure -> translate(Problem.of(failure)))
         .map(
             json ->

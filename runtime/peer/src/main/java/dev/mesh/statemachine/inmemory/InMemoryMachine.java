@@ -1,5 +1,6 @@
 package dev.mesh.statemachine.inmemory;
 
+import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotWriter;
@@ -73,7 +74,7 @@ public final class InMemoryMachine implements StateMachine {
       Store store, GroupId group, ReplicatedMachine machine, Executor loader, int partBytes) {
     GroupStore opened = GroupStore.open(store, group, StatePart.FORMAT);
     InMemoryMachine hosted = new InMemoryMachine(machine, opened, loader, partBytes);
-    hosted.load();
+    Errors.run(hosted::load);
     return hosted;
   }
 
@@ -98,7 +99,7 @@ public final class InMemoryMachine implements StateMachine {
     broken = true; // until the whole entry is applied: half an entry must never be stored
     List<Bytes> answers = new ArrayList<>(commands.size());
     for (Bytes command : commands) {
-      answers.add(machine.apply(command));
+      answers.add(Errors.contain(() -> machine.apply(command)));
       appliedBytes += command.length();
     }
     broken = false;
@@ -151,14 +152,18 @@ public final class InMemoryMachine implements StateMachine {
       return;
     }
     PartsOutput out = new PartsOutput(partBytes);
+    Errors.run(() -> write(out));
+    stateBytes = out.parts().stream().mapToLong(Bytes::length).sum();
+    appliedBytes = 0;
+    saver.save(appliedIndex, out.parts());
+  }
+
+  private void write(PartsOutput out) {
     try (out) {
       machine.writeSnapshot(out);
     } catch (IOException e) {
       throw new UncheckedIOException("the machine cannot write its state: " + e.getMessage(), e);
     }
-    stateBytes = out.parts().stream().mapToLong(Bytes::length).sum();
-    appliedBytes = 0;
-    saver.save(appliedIndex, out.parts());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.mesh.statemachine.inmemory;
 
+import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
@@ -17,7 +18,7 @@ public final class MachineAnswer {
 
   static Bytes of(ReplicatedMachine machine, Bytes query) {
     try {
-      return success(machine.query(query));
+      return success(Errors.contain(() -> machine.query(query)));
     } catch (RuntimeException e) { // the application may throw anything
       return failure("the machine cannot answer: " + Failures.describe(e));
     }

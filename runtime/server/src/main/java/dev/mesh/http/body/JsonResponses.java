@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
+import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,7 +32,7 @@ public final class JsonResponses {
   public static CompletionStage<HttpResponse> of(Supplier<CompletionStage<HttpResponse>> call) {
     CompletionStage<HttpResponse> response;
     try {
-      response = call.get();
+      response = Errors.contain(call);
     } catch (RuntimeException e) {
       response = CompletableFuture.failedFuture(e);
     }

@@ -1,0 +1,125 @@
+package dev.mesh.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.task.Tasks;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Lets the peer behind a server throw errors. Each error must end its request and nothing else. */
+class RequestErrorsTest {
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private static final AtomicReference<Error> ERROR = new AtomicReference<>();
+
+  private static FakePeer peer;
+  private static HttpServer server;
+  private static volatile String failingMethod = "";
+
+  @BeforeAll
+  static void start() {
+    peer = FakePeer.start();
+    MeshApi mesh = failing(MeshApi.class, peer);
+    server =
+        HttpServer.start(mesh, FakePeer.settings(0), ConfigFactory.empty(), () -> {})
+            .toCompletableFuture()
+            .join();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.stop().toCompletableFuture().join();
+    peer.close();
+  }
+
+  @AfterEach
+  void stillAnswers() throws Exception {
+    failingMethod = "";
+    assertEquals(200, send("GET", "/v1/health", "application/json", "").statusCode());
+  }
+
+  static Stream<Error> errors() {
+    return Stream.of(new StackOverflowError(), new NoClassDefFoundError("A"), new AssertionError());
+  }
+
+  @ParameterizedTest
+  @MethodSource("errors")
+  void endsARequestWithStatus500(Error thrown) throws Exception {
+    ERROR.set(thrown);
+    assertInternal("health", "GET", "/v1/health", "application/json", "");
+    assertInternal("health", "GET", "/v1/ready", "application/json", "");
+    assertInternal("report", "GET", "/v1/report", "application/json", "");
+    String task = "{\"kind\":\"echo\"}";
+    assertInternal("enqueue", "POST", "/v1/tasks", "application/json", task); // in a later stage
+    assertInternal("enqueueAll", "POST", "/v1/tasks", "application/x-ndjson", task); // in a stream
+  }
+
+  @ParameterizedTest
+  @MethodSource("errors")
+  void endsAToolCallWithAnErrorResult(Error thrown) throws Exception {
+    ERROR.set(thrown);
+    String call =
+        """
+        {"jsonrpc":"2.0","id":1,"method":"tools/call",
+         "params":{"name":"task_status","arguments":{"id":"a"}}}""";
+    failingMethod = "tasks";
+    String answer = send("POST", "/mcp", "application/json", call).body();
+    assertTrue(RouteTest.parse(answer).at("/result/isError").asBoolean(), answer);
+    assertTrue(answer.contains("internal"), answer);
+  }
+
+  private static void assertInternal(
+      String failing, String method, String path, String type, String body) throws Exception {
+    failingMethod = failing;
+    HttpResponse<String> response = send(method, path, type, body);
+    assertEquals(500, response.statusCode(), path + ": " + response.body());
+    assertEquals("internal", RouteTest.json(response).path("error").asText());
+  }
+
+  private static HttpResponse<String> send(String method, String path, String type, String body)
+      throws Exception {
+    return HTTP.send(
+        HttpRequest.newBuilder(URI.create(server.url() + path))
+            .timeout(Duration.ofSeconds(60))
+            .header("Content-Type", type)
+            .method(method, HttpRequest.BodyPublishers.ofString(body))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Returns {@code target}, except that it and its tasks throw in {@link #failingMethod}. */
+  private static <T> T failing(Class<T> type, T target) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals(failingMethod)) {
+                throw ERROR.get();
+              } else if (method.getName().equals("tasks")) {
+                return Optional.of(failing(Tasks.class, peer.fakeTasks()));
+              }
+              try {
+                return method.invoke(target, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            }));
+  }
+}
