@@ -18,24 +18,31 @@ public final class DurationText {
           "h", Duration.ofHours(1),
           "d", Duration.ofDays(1));
   private static final Pattern PART = Pattern.compile("([0-9]{1,9})(ms|[smhd])");
-  private static final Pattern PARTS = Pattern.compile("(?:" + PART + ")+");
 
   private DurationText() {}
 
-  /** Returns the duration; empty if {@code text} is not a duration or is negative. */
+  /** Returns the duration; empty if {@code text} is not a duration, is negative or overflows. */
   public static Optional<Duration> parse(String text) {
-    if (PARTS.matcher(text).matches()) {
-      Duration sum = Duration.ZERO;
-      for (Matcher part = PART.matcher(text); part.find(); ) {
-        sum = sum.plus(UNITS.get(part.group(2)).multipliedBy(Long.parseLong(part.group(1))));
-      }
-      return Optional.of(sum);
-    }
     try {
-      return Optional.of(Duration.parse(text.toUpperCase(Locale.ROOT)))
+      return sumOfParts(text)
+          .or(() -> Optional.of(Duration.parse(text.toUpperCase(Locale.ROOT))))
           .filter(duration -> !duration.isNegative());
-    } catch (DateTimeParseException e) {
+    } catch (DateTimeParseException | ArithmeticException e) {
       return Optional.empty();
     }
+  }
+
+  /** Reads the parts in a loop. A regular expression that repeats a group needs stack for each. */
+  private static Optional<Duration> sumOfParts(String text) {
+    Matcher part = PART.matcher(text);
+    Duration sum = Duration.ZERO;
+    while (part.lookingAt()) {
+      sum = sum.plus(UNITS.get(part.group(2)).multipliedBy(Long.parseLong(part.group(1))));
+      if (part.end() == text.length()) {
+        return Optional.of(sum);
+      }
+      part.region(part.end(), text.length());
+    }
+    return Optional.empty();
   }
 }

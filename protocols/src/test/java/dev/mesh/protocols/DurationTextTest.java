@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,5 +30,17 @@ class DurationTextTest {
   @ValueSource(strings = {"", "soon", "20", "s", "20 s", "-5s", "PT-5S", "5s!", "1.5s"})
   void refusesOtherTexts(String text) {
     assertEquals(Optional.empty(), DurationText.parse(text));
+  }
+
+  @Test
+  void readsAnyNumberOfPartsWithoutRecursion() {
+    assertEquals(
+        Optional.of(Duration.ofSeconds(500_000)), DurationText.parse("1s".repeat(500_000)));
+    assertEquals(Optional.empty(), DurationText.parse("1s".repeat(500_000) + "1"));
+  }
+
+  @Test
+  void refusesASumThatOverflows() {
+    assertEquals(Optional.empty(), DurationText.parse("999999999d".repeat(110_000)));
   }
 }

@@ -79,6 +79,13 @@ class UpCommandTest {
   }
 
   @Test
+  void namesAFileThatIsNestedTooDeeply() throws IOException {
+    Path file = Files.writeString(folder.resolve("deep.conf"), "a {".repeat(100_000));
+    assertEquals(2, up(List.of("--config", file.toString())));
+    assertTrue(err.toString().contains("nested too deeply"), err.toString());
+  }
+
+  @Test
   void namesAPortThatIsInUse() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String port = Integer.toString(taken.getLocalPort());

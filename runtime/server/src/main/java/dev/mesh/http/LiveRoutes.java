@@ -31,7 +31,7 @@ final class LiveRoutes extends AllDirectives {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");
   private static final Pattern PATH =
       Pattern.compile(
-          "/v1/(health|status|peers|consensus|tasks|kinds|decisions|locks|schedules|metrics)(/([\\w.:-]|%3A)+)*(\\?([\\w.:=&-]|%3A)*)?");
+          "/v1/(health|status|peers|consensus|tasks|kinds|decisions|locks|schedules|metrics)(/([\\w.:-]|%3A)++)*+(\\?([\\w.:=&-]|%3A)*+)?");
   private static final int MAX_PATH_LENGTH = 700;
   private static final int MAX_PATHS = 6;
   private static final int MAX_STREAMS = 64;

@@ -204,6 +204,8 @@ public final class PeerOptions {
       return ConfigFactory.parseFile(config.toFile());
     } catch (ConfigException e) {
       throw wrongUsage("--config " + e.getMessage());
+    } catch (StackOverflowError e) { // the parser has no bound of its own
+      throw wrongUsage("--config '%s' is nested too deeply; flatten it".formatted(config));
     }
   }
 

@@ -12,16 +12,10 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystems;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.PathMatcher;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalInt;
@@ -41,7 +35,6 @@ final class Inputs implements AutoCloseable {
   record Input(String name, ObjectNode task) {}
 
   private static final String PLACEHOLDER = "{}";
-  private static final String WILDCARDS = "*?[{";
 
   private final Stream<Input> inputs;
   private final OptionalInt count;
@@ -74,7 +67,7 @@ final class Inputs implements AutoCloseable {
    *     the path of its copy to the command; otherwise the file's absolute path is added here
    */
   static Inputs commandForEachFile(List<String> command, String glob, boolean sent) {
-    List<String> files = match(glob);
+    List<String> files = Glob.files(glob);
     if (files.isEmpty()) {
       throw CliException.wrongUsage("--each '%s' matches no file".formatted(glob));
     }
@@ -172,46 +165,6 @@ final class Inputs implements AutoCloseable {
       return TaskJson.checked(line.text());
     } catch (Problem e) {
       throw CliException.wrongUsage(line.place() + ": " + e.getMessage());
-    }
-  }
-
-  /**
-   * Returns the matching files. The search starts in the folder that {@code glob} names before its
-   * first wildcard.
-   */
-  private static List<String> match(String glob) {
-    int wildcard = 0;
-    while (wildcard < glob.length() && WILDCARDS.indexOf(glob.charAt(wildcard)) < 0) {
-      wildcard++;
-    }
-    String head = glob.substring(0, glob.lastIndexOf('/', Math.max(wildcard - 1, 0)) + 1);
-    Path root = Path.of(head.isEmpty() ? "." : head).toAbsolutePath().normalize();
-    String pattern =
-        (root.toString().equals("/") ? "" : root) + "/" + glob.substring(head.length());
-    PathMatcher matcher = FileSystems.getDefault().getPathMatcher("glob:" + pattern);
-    List<String> files = new ArrayList<>();
-    try {
-      Files.walkFileTree(
-          root,
-          new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-              if (matcher.matches(file) && Files.isRegularFile(file)) {
-                files.add(file.toString());
-              }
-              return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult visitFileFailed(Path file, IOException failure) {
-              return FileVisitResult.CONTINUE; // a folder that this user may not read
-            }
-          });
-      Collections.sort(files);
-      return files;
-    } catch (IOException | UncheckedIOException e) {
-      throw CliException.wrongUsage(
-          "--each '%s': cannot read %s: %s".formatted(glob, root, Failures.describe(e)));
     }
   }
 }

@@ -22,6 +22,9 @@ import java.util.Optional;
 public record Schedule(
     String name, String when, ZoneId zone, Task task, Missed missed, Overlap overlap) {
 
+  /** Enough to list every value of each field. Longer expressions take seconds to parse. */
+  private static final int MAX_WHEN_LENGTH = 1_000;
+
   /** The rule for runs that were due while the mesh was down. */
   public enum Missed {
     /** The task runs once, for the latest missed time. */
@@ -55,8 +58,18 @@ public record Schedule(
     }
   }
 
-  /** Returns a schedule in UTC, with the rules {@link Missed#LATEST} and {@link Overlap#ALLOW}. */
+  /**
+   * Returns a schedule in UTC, with the rules {@link Missed#LATEST} and {@link Overlap#ALLOW}.
+   *
+   * @param when up to 1,000 characters
+   */
   public static Schedule of(String name, String when, Task task) {
+    // The constructor has no such bound, because it also reads stored schedules.
+    if (when.length() > MAX_WHEN_LENGTH) {
+      throw new InvalidTaskException(
+          "'%.40s...' has %d characters, more than %d; use ranges and steps, like 0-30/5"
+              .formatted(when, when.length(), MAX_WHEN_LENGTH));
+    }
     return new Schedule(name, when, ZoneId.of("UTC"), task, Missed.LATEST, Overlap.ALLOW);
   }
 

@@ -17,6 +17,7 @@ import java.util.function.Function;
 final class Times {
   private static final String EVERY = "every ";
   private static final Duration SHORTEST = Duration.ofSeconds(1);
+  private static final Duration LONGEST = Duration.ofMillis(Long.MAX_VALUE);
 
   /** Returns the first scheduled time after a given instant. */
   private final Function<Instant, Optional<Instant>> next;
@@ -46,6 +47,7 @@ final class Times {
     long millis =
         DurationText.parse(when.substring(EVERY.length()))
             .filter(interval -> interval.compareTo(SHORTEST) >= 0)
+            .filter(interval -> interval.compareTo(LONGEST) <= 0)
             .orElseThrow(
                 () ->
                     new InvalidTaskException(

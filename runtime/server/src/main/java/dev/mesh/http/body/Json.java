@@ -31,9 +31,10 @@ public final class Json {
 
   /**
    * Matches the part of Jackson's error messages that describes the server's input stream. This
-   * part is removed before a client sees the message.
+   * part is removed before a client sees the message. The repetitions have bounds, because a
+   * message may quote a long name from the request.
    */
-  private static final String SOURCE = " ?\\(?[a-z ]* at \\[Source: [^\\]]*\\]\\)?";
+  private static final String SOURCE = " ?\\(?[a-z ]{0,40} at \\[Source: [^\\]]{0,300}\\]\\)?";
 
   private Json() {}
 
@@ -86,7 +87,8 @@ public final class Json {
         .orElseThrow(
             () ->
                 Problem.invalid(
-                    "'" + name + "' must be a duration like 30s or PT30S, not \"" + text + "\""));
+                    "'%s' must be a duration like 30s or PT30S, not \"%.100s\""
+                        .formatted(name, text)));
   }
 
   /**
