@@ -42,7 +42,7 @@ public record TaskSettings(
         (int) tasks.bytes("max-payload", 1, MIB / 8),
         new DeskSettings(
             tasks.bytes("max-open-bytes", MIB, Long.MAX_VALUE),
-            tasks.duration("retention", Duration.ZERO, Duration.ofDays(365)).toMillis(),
+            tasks.duration("retention", Duration.ZERO, Duration.ofDays(36_500)).toMillis(),
             tasks.bytes("max-ended-bytes", MIB, Long.MAX_VALUE),
             backoff(tasks, "retry-backoff-min"),
             backoff(tasks, "retry-backoff-max"),

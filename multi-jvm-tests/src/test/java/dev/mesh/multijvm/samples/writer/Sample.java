@@ -1,0 +1,46 @@
+package dev.mesh.multijvm.samples.writer;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The description of a sample, which lies in its archive beside the folders {@code p0}, {@code p1},
+ * {@code p2} and {@code backups}.
+ *
+ * @param wakesAtMillis when the workflows end their sleep
+ * @param probes what the build that wrote the sample has answered, just before the backup
+ * @param facts what a client must remember to go on, such as session ids and tokens
+ */
+public record Sample(long wakesAtMillis, List<Probe> probes, Map<String, String> facts) {
+  /**
+   * The prefixes of names. Everything exists once with each prefix. The state machines have stored
+   * the first in their snapshots, while the second is still in the logs.
+   */
+  public static final List<String> ROUNDS = List.of("stored", "logged");
+
+  /** The fact with the public key of the fourth pBFT replica, which never runs. */
+  public static final String ABSENT_KEY = "absent-key";
+
+  private static final String FILE = "sample.json";
+
+  /**
+   * A request with its answer.
+   *
+   * @param answer without the fields that depend on the time or on the running peers
+   * @param validUntilMillis when the answer ends to be true, because something expires
+   */
+  public record Probe(Request request, JsonNode answer, long validUntilMillis) {}
+
+  public static Sample readFrom(Path folder) throws IOException {
+    return SampleClient.JSON.readValue(folder.resolve(FILE).toFile(), Sample.class);
+  }
+
+  void writeTo(Path folder) throws IOException {
+    SampleClient.JSON
+        .writerWithDefaultPrettyPrinter()
+        .writeValue(folder.resolve(FILE).toFile(), this);
+  }
+}
