@@ -44,14 +44,26 @@ final class FolderLock implements AutoCloseable {
             "data folder %s is in use by process %s; stop it, or give this peer a folder of its own (mesh.data-dir)"
                 .formatted(folder, owner));
       }
-      write(channel, Long.toString(ProcessHandle.current().pid()));
       return new FolderLock(channel);
     } catch (IOException e) {
-      throw new StoreException(
-          "data folder %s cannot be written (%s); check that it is a folder that this user may write"
-              .formatted(folder, Failures.describe(e)),
-          e);
+      throw cannotWrite(folder, e);
     }
+  }
+
+  /** Writes the id of this process into the lock file, for the message to other processes. */
+  void writeOwner(Path folder) {
+    try {
+      write(channel, Long.toString(ProcessHandle.current().pid()));
+    } catch (IOException e) {
+      throw cannotWrite(folder, e);
+    }
+  }
+
+  private static StoreException cannotWrite(Path folder, IOException cause) {
+    return new StoreException(
+        "data folder %s cannot be written (%s); check that it is a folder that this user may write"
+            .formatted(folder, Failures.describe(cause)),
+        cause);
   }
 
   /**

@@ -2,18 +2,23 @@ package dev.mesh.persistence.store;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * The store of a stopped peer, opened for inspection. Changes nothing in the folder, and does not
- * even make the repairs that a starting peer would make. Thread-safe.
+ * even make the repairs that a starting peer would make. If the store needs a migration before this
+ * build can read it, a temporary copy is migrated and read. Thread-safe.
  */
 public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   private final Path folder;
   private final FolderLock lock;
+  private final Optional<MigratedCopy> copy;
   private final RocksFiles files;
   private final StoreReader reader;
 
-  private ReadOnlyStore(Path folder, FolderLock lock, RocksFiles files) {
+  private ReadOnlyStore(
+      Path folder, FolderLock lock, Optional<MigratedCopy> copy, RocksFiles files) {
+    this.copy = copy;
     this.folder = folder;
     this.lock = lock;
     this.files = files;
@@ -23,10 +28,16 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   /**
    * Opens the store in {@code folder}. No peer can start on the folder until this store is closed.
    *
-   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged, or has
-   *     another format
+   * @throws StoreException if the folder is not a peer's data folder, is in use, is damaged, or
+   *     cannot be migrated
    */
   public static ReadOnlyStore open(Path folder, StoreSettings settings) {
+    return open(
+        folder, settings, Path.of(System.getProperty("java.io.tmpdir")), Migrator.installed());
+  }
+
+  private static ReadOnlyStore open(
+      Path folder, StoreSettings settings, Path scratch, Migrator migrator) {
     Path absolute = folder.toAbsolutePath().normalize();
     Path db = absolute.resolve(Store.FILES);
     if (!Files.isDirectory(db)) {
@@ -35,29 +46,36 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
               .formatted(absolute, Store.FILES));
     }
     FolderLock lock = FolderLock.takeToRead(absolute);
-    ReadOnlyStore store;
+    Optional<MigratedCopy> copy = Optional.empty();
     try {
-      store = new ReadOnlyStore(absolute, lock, RocksFiles.openReadOnly(db, settings));
+      if (!isReadable(absolute, settings, migrator)) {
+        copy = Optional.of(MigratedCopy.of(absolute, scratch, settings, migrator));
+      }
+      Path files = copy.map(it -> it.folder().resolve(Store.FILES)).orElse(db);
+      return new ReadOnlyStore(absolute, lock, copy, RocksFiles.openReadOnly(files, settings));
     } catch (RuntimeException e) {
       lock.close();
+      copy.ifPresent(MigratedCopy::close);
       throw e;
     }
-    try {
-      Store.hasKnownFormat(store, absolute);
-      return store;
-    } catch (RuntimeException e) {
-      store.close();
-      throw e;
+  }
+
+  private static boolean isReadable(Path folder, StoreSettings settings, Migrator migrator) {
+    try (RocksFiles meta = RocksFiles.openMeta(folder.resolve(Store.FILES), settings)) {
+      return migrator.isReadable(folder, meta.reader());
     }
   }
 
   /**
    * Opens a folder whose subfolder {@value Store#FILES} has the files of a {@link
    * Store#checkpoint}.
+   *
+   * @param scratch the folder for the temporary copy, if the checkpoint needs a migration
    */
-  public static ReadOnlyStore openCheckpoint(Path folder, StoreSettings settings) {
+  public static ReadOnlyStore openCheckpoint(
+      Path folder, StoreSettings settings, Path scratch, Migrator migrator) {
     FolderLock.createFile(folder);
-    return open(folder, settings);
+    return open(folder, settings, scratch, migrator);
   }
 
   public Path folder() {
@@ -88,5 +106,6 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   public void close() {
     files.close();
     lock.close();
+    copy.ifPresent(MigratedCopy::close);
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.store.Store.Engine;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -32,6 +33,8 @@ import org.rocksdb.WriteOptions;
  * every read holds a shared lock, and {@link #close} takes the exclusive lock.
  */
 final class RocksFiles implements Engine, AutoCloseable {
+  private static final List<Keyspace> ALL = List.of(Keyspace.values());
+
   private final Path folder;
   private final RocksOptions options;
   private final RocksDB db;
@@ -50,10 +53,16 @@ final class RocksFiles implements Engine, AutoCloseable {
     this.families = families;
   }
 
+  /** Returns whether RocksDB has created a database in {@code folder}. */
+  static boolean exist(Path folder) {
+    return Files.exists(folder.resolve("CURRENT"));
+  }
+
   static RocksFiles open(Path folder, StoreSettings settings) {
     return open(
         folder,
         settings,
+        ALL,
         (options, families, handles) ->
             RocksDB.open(options, folder.toString(), families, handles));
   }
@@ -63,9 +72,23 @@ final class RocksFiles implements Engine, AutoCloseable {
    * write-ahead log.
    */
   static RocksFiles openReadOnly(Path folder, StoreSettings settings) {
+    return openReadOnly(folder, settings, ALL);
+  }
+
+  /**
+   * Opens only {@link Keyspace#META}, without changing a byte. Every data format has this keyspace,
+   * whatever others it has.
+   */
+  static RocksFiles openMeta(Path folder, StoreSettings settings) {
+    return openReadOnly(folder, settings, List.of(Keyspace.META));
+  }
+
+  private static RocksFiles openReadOnly(
+      Path folder, StoreSettings settings, List<Keyspace> keyspaces) {
     return open(
         folder,
         settings,
+        keyspaces,
         (options, families, handles) ->
             RocksDB.openReadOnly(options, folder.toString(), families, handles));
   }
@@ -77,19 +100,22 @@ final class RocksFiles implements Engine, AutoCloseable {
         throws RocksDBException;
   }
 
-  private static RocksFiles open(Path folder, StoreSettings settings, Opening opening) {
+  private static RocksFiles open(
+      Path folder, StoreSettings settings, List<Keyspace> keyspaces, Opening opening) {
     RocksOptions options = new RocksOptions(settings);
     try {
-      refuseUnknownKeyspaces(folder);
+      if (keyspaces.equals(ALL)) {
+        refuseUnknownKeyspaces(folder);
+      }
       List<ColumnFamilyDescriptor> descriptors =
-          Stream.of(Keyspace.values())
+          keyspaces.stream()
               .map(keyspace -> new ColumnFamilyDescriptor(keyspace.family(), options.family()))
               .toList();
       List<ColumnFamilyHandle> handles = new ArrayList<>();
       RocksDB db = opening.open(options.db(), descriptors, handles);
       Map<Keyspace, ColumnFamilyHandle> families = new EnumMap<>(Keyspace.class);
       Iterator<ColumnFamilyHandle> handle = handles.iterator();
-      for (Keyspace keyspace : Keyspace.values()) {
+      for (Keyspace keyspace : keyspaces) {
         families.put(keyspace, handle.next());
       }
       return new RocksFiles(folder, options, db, families);

@@ -1,8 +1,6 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.Failures;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +20,7 @@ import org.rocksdb.RocksDBException;
  * OpenStores}.
  *
  * <ul>
+ *   <li>A store of an older data format is migrated when it is opened: {@link Migrator}.
  *   <li>Concurrent writes are synced together: {@link GroupCommit}.
  *   <li>While the disk is full, writes wait. Any other failure of a write makes the store read-only
  *       until the process is restarted.
@@ -90,11 +89,6 @@ public final class Store implements StoreReader, AutoCloseable {
     }
   }
 
-  /** The folder format that this program reads and writes. */
-  static final int FORMAT = 4;
-
-  private static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.UTF_8);
-
   /** The subfolder with RocksDB's files. */
   public static final String FILES = "db";
 
@@ -121,8 +115,8 @@ public final class Store implements StoreReader, AutoCloseable {
   /**
    * Opens the store in {@code folder}, which is created if it does not exist.
    *
-   * @throws StoreException if the folder cannot be written, is in use, is damaged, or has another
-   *     format
+   * @throws StoreException if the folder cannot be written, is in use, is damaged, or cannot be
+   *     migrated
    */
   public static Store open(Path folder, StoreSettings settings) {
     return open(folder, settings, engine -> engine);
@@ -133,18 +127,28 @@ public final class Store implements StoreReader, AutoCloseable {
    * Engine}, for example to inject failures in a test.
    */
   public static Store open(Path folder, StoreSettings settings, UnaryOperator<Engine> wrap) {
+    return open(folder, settings, wrap, Migrator.installed());
+  }
+
+  /**
+   * Opens a store as {@link #open(Path, StoreSettings, UnaryOperator)} does, with these migrations.
+   */
+  public static Store open(
+      Path folder, StoreSettings settings, UnaryOperator<Engine> wrap, Migrator migrator) {
     Path absolute = folder.toAbsolutePath().normalize();
     FolderLock lock = FolderLock.take(absolute);
     Store store;
     try {
       NativeLibrary.load(absolute);
+      checkFormat(absolute, settings, migrator);
+      lock.writeOwner(absolute);
       store = open(absolute, lock, settings, wrap);
     } catch (RuntimeException e) {
       lock.close();
       throw e;
     }
     try {
-      store.checkFormat();
+      migrator.migrate(store);
       return store;
     } catch (RuntimeException e) {
       store.close();
@@ -164,30 +168,13 @@ public final class Store implements StoreReader, AutoCloseable {
     }
   }
 
-  private void checkFormat() {
-    if (!hasKnownFormat(this, folder)) {
-      ByteBuffer record = Records.begin(Integer.BYTES).putInt(FORMAT);
-      writeNow(new Batch().put(Keyspace.META, FORMAT_KEY, Records.seal(1, record)));
+  /** Checks the format before the files are opened for writing, which would already change them. */
+  private static void checkFormat(Path folder, StoreSettings settings, Migrator migrator) {
+    if (RocksFiles.exist(folder.resolve(FILES))) {
+      try (RocksFiles meta = RocksFiles.openMeta(folder.resolve(FILES), settings)) {
+        migrator.check(folder, meta.reader(), settings);
+      }
     }
-  }
-
-  /**
-   * Returns whether the store has a record of its format. Only a new store lacks that record.
-   *
-   * @throws StoreException if this program does not support the format
-   */
-  static boolean hasKnownFormat(StoreReader store, Path folder) {
-    byte[] format = store.get(Keyspace.META, FORMAT_KEY);
-    if (format == null) {
-      return false;
-    }
-    int found = Records.open(format, 1, store, Keyspace.META, FORMAT_KEY).getInt();
-    if (found != FORMAT) {
-      throw new StoreException(
-          "data folder %s has format %d, and this program reads %d; run the %s version that wrote it, or move the folder away, and the peer joins again as a newcomer"
-              .formatted(folder, found, FORMAT, found > FORMAT ? "newer" : "older"));
-    }
-    return true;
   }
 
   /**

@@ -6,6 +6,7 @@
  * is synced and what happens when a write fails; {@code DiskSpace} and {@code WriteBudget} hold
  * back new work; {@link dev.mesh.persistence.store.OpenStores} shares a store within the process
  * and {@link dev.mesh.persistence.store.StoreExtension} returns the store of an actor system.
- * Within this module, the package depends only on {@code dev.mesh.persistence}.
+ * {@link dev.mesh.persistence.store.Migrator} keeps older data formats out of this package. Within
+ * this module, the package depends only on {@code dev.mesh.persistence}.
  */
 package dev.mesh.persistence.store;

@@ -187,28 +187,6 @@ class StoreOpeningTest {
   }
 
   @Test
-  void refusesANewerFormat() {
-    refusesFormat(Store.FORMAT + 1, "run the newer version");
-  }
-
-  @Test
-  void refusesAnOlderFormat() {
-    refusesFormat(Store.FORMAT - 1, "run the older version");
-  }
-
-  private void refusesFormat(int format, String remedy) {
-    try (Store store = Store.open(temp, settings())) {
-      byte[] other = Records.seal(1, Records.begin(4).putInt(format));
-      store.writeNow(new Batch().put(Keyspace.META, utf8("format"), other));
-    }
-    for (int i = 0; i < 2; i++) { // the second refusal shows that the first unlocked the folder
-      StoreException refusal =
-          assertThrows(StoreException.class, () -> Store.open(temp, settings()));
-      assertTrue(refusal.getMessage().contains(remedy), refusal.getMessage());
-    }
-  }
-
-  @Test
   void remembersItsPeerAndRefusesOthers() {
     PeerId a = new PeerId("a");
     try (Store store = Store.open(temp, settings())) {

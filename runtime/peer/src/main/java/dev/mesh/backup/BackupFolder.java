@@ -5,6 +5,7 @@ import dev.mesh.backup.Manifest.StoreFile;
 import dev.mesh.pbft.PbftBackup;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.ReadOnlyStore;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.Bytes;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,7 +37,7 @@ import java.util.stream.Stream;
 public record BackupFolder(Path root) {
   private static final String MANIFEST = "backup.json";
   private static final String PBFT = "pbft.backup";
-  private static final String UNFINISHED = ".unfinished-";
+  static final String UNFINISHED = ".unfinished-";
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
@@ -60,7 +62,7 @@ public record BackupFolder(Path root) {
         throw new IOException(
             "another backup is writing to %s; wait until it has ended".formatted(root));
       }
-      deleteUnfinished();
+      deleteUnfinished(root);
       return write(manifest, download, pbft);
     }
   }
@@ -111,15 +113,18 @@ public record BackupFolder(Path root) {
     forEachGroup(
         draft,
         planned,
+        draft,
+        Migrator.installed(),
         (it, copy) ->
             exact.add(new Manifest.Group(it.number(), it.name(), copy.index(), it.peer())));
+    exact.sort(Comparator.comparingInt(Manifest.Group::number));
     Manifest manifest =
         new Manifest(planned.id(), planned.slicedGroups(), exact, pbftGroups, planned.files());
     Files.write(draft.resolve(MANIFEST), JsonValues.write(manifest).toArray());
   }
 
-  /** Deletes the remains of interrupted backups. */
-  private void deleteUnfinished() throws IOException {
+  /** Deletes the remains of interrupted backups or restores in a folder. */
+  static void deleteUnfinished(Path root) throws IOException {
     try (Stream<Path> all = Files.list(root)) {
       for (Path draft :
           all.filter(it -> it.getFileName().toString().startsWith(UNFINISHED)).toList()) {
@@ -174,13 +179,29 @@ public record BackupFolder(Path root) {
   }
 
   static Manifest manifestOf(Path backup) throws IOException {
-    return JsonValues.read(
-        Bytes.wrap(Files.readAllBytes(backup.resolve(MANIFEST))), Manifest.class);
+    Path file = backup.resolve(MANIFEST);
+    try {
+      return JsonValues.read(Bytes.wrap(Files.readAllBytes(file)), Manifest.class);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(
+          "%s is damaged, or a newer build has written it (%s); run the build that wrote it, or use another backup"
+              .formatted(file, e.getMessage()),
+          e);
+    }
   }
 
-  /** Checks all files of a backup, and then reads the backup's groups one by one. */
+  /**
+   * Checks all files of a backup, and then reads the backup's groups one by one, in this build's
+   * data format.
+   *
+   * @param scratch the folder in which copies of the files are migrated, if they need it
+   */
   static void forEachGroup(
-      Path backup, Manifest manifest, BiConsumer<Manifest.Group, GroupCopy> reader)
+      Path backup,
+      Manifest manifest,
+      Path scratch,
+      Migrator migrator,
+      BiConsumer<Manifest.Group, GroupCopy> reader)
       throws IOException {
     for (StoreFile file : manifest.files()) {
       if (!file.isIntactIn(backup)) {
@@ -188,12 +209,19 @@ public record BackupFolder(Path root) {
             "%s is missing or damaged; make or use another backup".formatted(file.pathIn(backup)));
       }
     }
-    for (Manifest.Group group : manifest.groups()) {
-      try (ReadOnlyStore store =
-          ReadOnlyStore.openCheckpoint(backup.resolve(group.peer()), storeSettings())) {
-        reader.accept(group, new GroupCopy(store, new GroupId(group.number()), group.index()));
-      }
-    }
+    Map<String, List<Manifest.Group>> byPeer =
+        manifest.groups().stream().collect(Collectors.groupingBy(Manifest.Group::peer));
+    byPeer.forEach(
+        (peer, groups) -> {
+          try (ReadOnlyStore store =
+              ReadOnlyStore.openCheckpoint(
+                  backup.resolve(peer), storeSettings(), scratch, migrator)) {
+            for (Manifest.Group group : groups) {
+              reader.accept(
+                  group, new GroupCopy(store, new GroupId(group.number()), group.index()));
+            }
+          }
+        });
   }
 
   static StoreSettings storeSettings() {

@@ -4,6 +4,7 @@ import dev.mesh.groups.calls.CommandBatch;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.persistence.raftlog.GroupCopy;
+import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -36,18 +37,25 @@ public final class Restore {
 
   /**
    * Writes the data folder, and returns the id of its peer. The store appears only when it is
-   * complete.
+   * complete. A backup of an older data format is migrated on the way, and stays as it is.
    */
   public static PeerId into(Path dataFolder, String peerName, Path backup) throws IOException {
+    return into(dataFolder, peerName, backup, Migrator.installed());
+  }
+
+  static PeerId into(Path dataFolder, String peerName, Path backup, Migrator migrator)
+      throws IOException {
     if (Files.exists(dataFolder.resolve(Store.FILES))) {
       throw new IOException(
           "%s already has a peer's data; restore into an empty folder".formatted(dataFolder));
     }
     Manifest manifest = BackupFolder.manifestOf(backup);
-    Path draft = Files.createTempDirectory(Files.createDirectories(dataFolder), ".unfinished-");
+    BackupFolder.deleteUnfinished(Files.createDirectories(dataFolder));
+    Path draft = Files.createTempDirectory(dataFolder, BackupFolder.UNFINISHED);
     try {
       PeerId founder;
-      try (Store store = Store.open(draft, BackupFolder.storeSettings())) {
+      try (Store store =
+          Store.open(draft, BackupFolder.storeSettings(), engine -> engine, migrator)) {
         PeerMetadata metadata = PeerMetadata.in(store);
         founder = metadata.self(peerName);
         metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
@@ -57,6 +65,8 @@ public final class Restore {
         BackupFolder.forEachGroup(
             backup,
             manifest,
+            draft,
+            migrator,
             (group, copy) ->
                 copy.restoreTo(
                     store,
