@@ -94,6 +94,10 @@ class LayersTest {
           .mayOnlyBeAccessedByLayers("peer", "node", "http")
           .whereLayer("tasks")
           .mayOnlyBeAccessedByLayers("decisions", "peer", "node", "http", "command line")
+          // The deprecated name of an interface extends the present one.
+          .ignoreDependency(
+              "dev.mesh.persistence.replicated.ReplicatedMachine",
+              "dev.mesh.statemachine.ReplicatedMachine")
           // OpenCalls also ends HTTP requests when the peer stops; the others are plain helpers.
           .ignoreDependency(
               resideInAPackage("dev.mesh.http.."),

@@ -42,8 +42,10 @@ import scala.Option;
  * dev.mesh.persistence.ReplicatedLogException}; run it again from the last offset, as projections
  * do.
  */
+@SuppressWarnings("deprecation") // keeps the earlier name working
 public final class ReplicatedReadJournal
-    implements EventsByPersistenceIdQuery,
+    implements dev.mesh.persistence.replicated.query.ReplicatedReadJournal,
+        EventsByPersistenceIdQuery,
         CurrentEventsByPersistenceIdQuery,
         CurrentPersistenceIdsQuery,
         EventsBySliceQuery,

@@ -183,6 +183,32 @@ public record Task(
     peer.agreement().ifPresent(it -> checkId(id + Agreement.LONGEST_RUN_SUFFIX));
   }
 
+  /**
+   * Creates a task from the components that it had before they were grouped.
+   *
+   * @deprecated use {@link #of} and the methods that take a value
+   */
+  @Deprecated
+  public Task(
+      String id,
+      String kind,
+      Bytes payload,
+      List<String> capabilities,
+      Placement placement,
+      int priority,
+      Optional<Instant> deadline,
+      int retries) {
+    this(
+        id,
+        kind,
+        payload,
+        new PeerChoice(capabilities, placement, List.of(), Optional.empty()),
+        priority,
+        new Timing(Optional.empty(), deadline),
+        Relations.NONE,
+        retries);
+  }
+
   /** Returns a task of a kind, with a random id, no payload and no retries. */
   public static Task of(String kind) {
     return new Task(
@@ -228,6 +254,24 @@ public record Task(
         new PeerChoice(List.copyOf(names), peer.placement(), peer.avoided(), peer.agreement()));
   }
 
+  /**
+   * @deprecated use {@code peer().capabilities()}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public List<String> capabilities() {
+    return peer.capabilities();
+  }
+
+  /**
+   * @deprecated use {@code peer().placement()}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public Placement placement() {
+    return peer.placement();
+  }
+
   /** Sets how the mesh chooses the peer that runs the task. */
   public Task placement(Placement value) {
     return peer(new PeerChoice(peer.capabilities(), value, peer.avoided(), peer.agreement()));
@@ -262,6 +306,15 @@ public record Task(
     return timing(new Timing(timing.notBefore(), Optional.of(time)));
   }
 
+  /**
+   * @deprecated use {@code timing().deadline()}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public Optional<Instant> deadline() {
+    return timing.deadline();
+  }
+
   private Task timing(Timing value) {
     return new Task(id, kind, payload, peer, priority, value, relations, retries);
   }
@@ -274,6 +327,15 @@ public record Task(
    */
   public Task after(String... ids) {
     return after(List.of(ids), false);
+  }
+
+  /**
+   * @deprecated use {@link #after(String...)}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public Task after(Collection<String> ids) {
+    return after(List.copyOf(ids), false);
   }
 
   /** Makes the task wait until other tasks have ended, and then run even if they have failed. */
@@ -335,6 +397,18 @@ public record Task(
 
   public Task retries(int count) {
     return new Task(id, kind, payload, peer, priority, timing, relations, count);
+  }
+
+  /**
+   * Returns this task.
+   *
+   * @deprecated leave the call out. A task is not a builder: each method returns a changed copy, so
+   *     use its result
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public Task build() {
+    return this;
   }
 
   /**

@@ -28,6 +28,37 @@ public record TaskView(
   }
 
   /**
+   * Creates a view from the components that it had before they were grouped.
+   *
+   * @deprecated use the constructor with {@link Attempt} and {@link Output}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public TaskView(
+      String id,
+      String kind,
+      TaskStatus status,
+      Optional<PeerId> peer,
+      int attempt,
+      long token,
+      Optional<Bytes> result,
+      Optional<String> error,
+      List<Entry> history,
+      Optional<String> why,
+      Optional<String> progress,
+      boolean stale) {
+    this(
+        id,
+        kind,
+        status,
+        new Attempt(peer, attempt, token, progress),
+        new Output(result, error, List.of()),
+        why,
+        history,
+        stale);
+  }
+
+  /**
    * The latest attempt to run a task.
    *
    * @param peer the peer that runs the task, or the last one that did

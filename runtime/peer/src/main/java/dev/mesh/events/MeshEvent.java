@@ -73,8 +73,20 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
     }
   }
 
+  /**
+   * The earlier name of {@link FailureRefuted}.
+   *
+   * @deprecated use {@link FailureRefuted}
+   */
+  @Deprecated
+  public interface Condemned {
+    PeerId by();
+
+    String text();
+  }
+
   /** This peer was declared failed, because it was frozen or cut off for a while. */
-  public record FailureRefuted(PeerId by) implements What {
+  public record FailureRefuted(PeerId by) implements What, Condemned {
     @Override
     public String text() {
       return by + " has declared this peer failed";

@@ -14,8 +14,10 @@ import java.util.Optional;
  * @param session the session that the value is bound to, if any; the value is removed when that
  *     session ends
  */
+@SuppressWarnings("deprecation") // keeps the earlier name working
 public record KeyValue(
-    Bytes value, long version, Optional<Instant> expires, Optional<String> session) {
+    Bytes value, long version, Optional<Instant> expires, Optional<String> session)
+    implements Entry {
   public static KeyValue of(MemoryEntry stored) {
     Lifetime lifetime = stored.lifetime();
     return new KeyValue(

@@ -58,6 +58,15 @@ public interface Memory {
   CompletionStage<Long> write(String key, byte[] value, WriteOptions options);
 
   /**
+   * @deprecated use {@link #write(String, byte[], WriteOptions)}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  default CompletionStage<Long> write(String key, byte[] value, Write how) {
+    return write(key, value, new WriteOptions(how.expected(), how.ttl(), Optional.empty()));
+  }
+
+  /**
    * Makes all writes of a transaction at once, and returns the version of each new value by its
    * key. If a comparison does not hold, nothing changes, and the stage fails with {@link
    * MismatchException}. The size limit for all keys and values together is about the same as the

@@ -6,7 +6,9 @@ package dev.mesh.memory;
  *
  * @param bytes the total size of namespace names, keys and values
  */
-public record MemoryUsage(int group, long keys, long maxKeys, long bytes, long maxBytes) {
+@SuppressWarnings("deprecation") // keeps the earlier name working
+public record MemoryUsage(int group, long keys, long maxKeys, long bytes, long maxBytes)
+    implements Usage {
   /**
    * Returns how full the group is, from 0 to 1: the greater of {@code keys / maxKeys} and {@code
    * bytes / maxBytes}.

@@ -14,7 +14,8 @@ import java.util.concurrent.CompletionStage;
  * and may take twice as long. Stages fail with {@code ReplicatedLogException}, whose reason says
  * whether the call may have taken effect.
  */
-public interface Replicated {
+@SuppressWarnings({"deprecation", "MissingOverride"}) // keeps the earlier name working
+public interface Replicated extends dev.mesh.replicated.Replicated {
   String name();
 
   /**

@@ -11,6 +11,7 @@ import java.util.OptionalDouble;
  *     that contributes the reference weight)
  * @param sum the sum over all peers; empty if the epoch had no root
  */
+@SuppressWarnings("deprecation") // keeps the earlier name working
 public record Aggregate(
     String name,
     long epoch,
@@ -19,4 +20,5 @@ public record Aggregate(
     double min,
     double max,
     OptionalDouble count,
-    OptionalDouble sum) {}
+    OptionalDouble sum)
+    implements dev.mesh.protocols.gossip.Aggregate {}

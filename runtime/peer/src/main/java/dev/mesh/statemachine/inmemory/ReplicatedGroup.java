@@ -1,5 +1,7 @@
 package dev.mesh.statemachine.inmemory;
 
+import static dev.mesh.statemachine.inmemory.OldFailures.underBothNames;
+
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLog.Applied;
 import dev.mesh.protocols.Bytes;
@@ -20,6 +22,7 @@ import java.util.function.Supplier;
  * @param log returns the current replicated log
  * @param status returns the status of this peer's replica of a group, if it has one
  */
+@SuppressWarnings("deprecation") // group() also implements a deprecated method
 record ReplicatedGroup(
     String name,
     GroupId group,
@@ -30,17 +33,17 @@ record ReplicatedGroup(
 
   @Override
   public CompletionStage<Bytes> propose(Bytes command) {
-    return log.get().proposeOnce(group, command).thenApply(Applied::answer);
+    return underBothNames(log.get().proposeOnce(group, command).thenApply(Applied::answer));
   }
 
   @Override
   public CompletionStage<Bytes> read(Bytes query) {
-    return log.get().readIndex(group).thenCompose(index -> ask(index, query));
+    return underBothNames(log.get().readIndex(group).thenCompose(index -> ask(index, query)));
   }
 
   @Override
   public CompletionStage<Bytes> readStale(Bytes query) {
-    return ask(0, query);
+    return underBothNames(ask(0, query));
   }
 
   private CompletionStage<Bytes> ask(long atLeast, Bytes query) {

@@ -1,5 +1,7 @@
 package dev.mesh.statemachine.inmemory;
 
+import static dev.mesh.statemachine.inmemory.OldFailures.underBothNames;
+
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
@@ -66,7 +68,7 @@ public final class ReplicatedGroups {
       MachineRegistry.get(system).register(name, machine);
     }
     return ready
-        .thenCompose(done -> open(name))
+        .thenCompose(done -> underBothNames(open(name)))
         .whenComplete(
             (group, failure) -> {
               if (failure != null) {
