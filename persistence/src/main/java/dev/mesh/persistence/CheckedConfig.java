@@ -48,8 +48,8 @@ public final class CheckedConfig {
 
   /**
    * Refuses keys below {@code section} that no {@code reference.conf} defines, since such keys are
-   * usually misspelt. Keys that come from system properties are always accepted, because programs
-   * may define properties for other purposes.
+   * usually misspelt. The keys of {@link OldSettings} are accepted. Keys that come from system
+   * properties are always accepted, because programs may define properties for other purposes.
    */
   public static void refuseUnknownKeys(Config root, String section) {
     Set<String> known =
@@ -63,6 +63,7 @@ public final class CheckedConfig {
       String key = entry.getKey().replaceAll("\\.\\d+$", ""); // drops a list index
       String origin = entry.getValue().origin().description();
       if (!known.contains(key)
+          && !OldSettings.isOld(section + "." + key)
           && !PEKKO_KEYS.matcher(key).matches()
           && !origin.startsWith("system properties")) {
         throw new ConfigException.Generic(

@@ -50,7 +50,8 @@ public record ReplicatedSettings(int groups, int maxCommandBytes, Duration retry
 
   /** Reads the longest time that a live query waits before it looks for new events. */
   public static Duration refreshInterval(Config plugin) {
-    return CheckedConfig.of(plugin, SECTION + ".query")
+    String section = SECTION + ".query";
+    return CheckedConfig.section(OldSettings.translate(plugin.atPath(section)), section)
         .duration("refresh-interval", Duration.ofMillis(20), Duration.ofMinutes(1));
   }
 }

@@ -15,6 +15,7 @@ import dev.mesh.memory.TypedMemory;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.DeferredTasks;
 import dev.mesh.peer.MeshSettings;
+import dev.mesh.peer.OldGossipLimits;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.state.PeerState;
@@ -61,6 +62,7 @@ public final class Mesh implements Extension, LockFactory {
   private final PeerLifecycle lifecycle;
   private final OpenCalls calls;
   private final DeferredTasks tasks;
+  private final MeshGossip gossip;
   private final CompletionStage<Void> serving;
 
   private Mesh(ActorSystem<?> system) {
@@ -69,6 +71,7 @@ public final class Mesh implements Extension, LockFactory {
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
     this.tasks = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
+    this.gossip = OldGossipLimits.around(peer.gossip(), system.settings().config());
     this.serving = lifecycle.ready().thenAcceptAsync(tasks::forwardTo, system.executionContext());
   }
 
@@ -210,7 +213,7 @@ public final class Mesh implements Extension, LockFactory {
    * of its mesh, it receives nothing and refuses to publish.
    */
   public MeshGossip gossip() {
-    return peer.gossip();
+    return gossip;
   }
 
   /**

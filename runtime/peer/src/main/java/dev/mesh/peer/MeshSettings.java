@@ -8,6 +8,7 @@ import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.memory.service.MemorySettings;
 import dev.mesh.peer.protocols.ProtocolSettings;
 import dev.mesh.persistence.CheckedConfig;
+import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.ReplicatedSettings;
 import dev.mesh.security.MutualTls;
 import dev.mesh.task.service.TaskSettings;
@@ -50,11 +51,13 @@ public record MeshSettings(
       GroupSettings group, BalancerSettings balancer, Duration groupTimeout) {}
 
   /**
-   * Reads and checks the section {@code mesh} of {@code root}.
+   * Reads and checks the section {@code mesh} of a configuration, which may have {@link
+   * OldSettings}.
    *
    * @throws ConfigException if a value is out of bounds; the message names the key and a remedy
    */
-  public static MeshSettings of(Config root) {
+  public static MeshSettings of(Config given) {
+    Config root = OldSettings.translate(given);
     CheckedConfig.refuseUnknownKeys(root, "mesh");
     CheckedConfig mesh = CheckedConfig.section(root, "mesh");
     CheckedConfig replication = mesh.sub("replication");

@@ -3,6 +3,7 @@ package dev.mesh.http;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.security.SharedToken;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -12,6 +13,7 @@ import java.util.Optional;
  * @param host the interface to bind
  * @param port the port to bind, 0 to 65,535; 0 takes a free port
  * @param keys the keys for TLS; if present, each client must authenticate
+ * @param sharedToken the deprecated token; if present, each request must have it
  * @param maxBody the maximum size of a JSON body, and of one line of NDJSON, in bytes
  * @param maxWait the longest {@code ?wait=}; longer waits are shortened to this value
  * @param batchTasks the maximum number of lines of NDJSON that are submitted together
@@ -22,6 +24,7 @@ public record HttpSettings(
     String host,
     int port,
     Optional<PeerKeys> keys,
+    Optional<SharedToken> sharedToken,
     long maxBody,
     Duration maxWait,
     int batchTasks,
@@ -38,19 +41,23 @@ public record HttpSettings(
     check(port >= 0 && port <= 65_535, "port", port, "is not in 0 to 65535");
     check(maxBody >= 1024, "max-body", maxBody, "is less than 1 KiB");
     check(maxBody <= 1 << 30, "max-body", maxBody, "is more than 1 GiB");
+    check(!maxWait.isNegative() && maxWait.toHours() < 1, "max-wait", maxWait, "is not in 0 to 1h");
+    check(batchTasks >= 1, "batch-tasks", batchTasks, "is less than 1");
+    check(batchBytes >= 1, "batch-bytes", batchBytes, "is less than 1 byte");
   }
 
-  /** Reads {@code mesh.http} from {@code config}. */
+  /** Reads {@code mesh.http} from {@code config}, including its deprecated keys. */
   public static HttpSettings of(Config config) {
     Config http = config.getConfig("mesh.http");
     return new HttpSettings(
         http.getString("host"),
         http.getInt("port"),
         PeerKeys.of(config),
+        SharedToken.of(config),
         http.getBytes("max-body"),
-        MAX_WAIT,
-        BATCH_TASKS,
-        BATCH_BYTES);
+        http.hasPath("max-wait") ? http.getDuration("max-wait") : MAX_WAIT,
+        http.hasPath("batch-tasks") ? http.getInt("batch-tasks") : BATCH_TASKS,
+        http.hasPath("batch-bytes") ? http.getBytes("batch-bytes") : BATCH_BYTES);
   }
 
   private static void check(boolean valid, String key, Object value, String problem) {

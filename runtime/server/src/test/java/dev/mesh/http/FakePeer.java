@@ -81,7 +81,14 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
 
   static HttpSettings settings(int port) {
     return new HttpSettings(
-        "127.0.0.1", port, Optional.empty(), 4096, Duration.ofSeconds(5), 3, 4096);
+        "127.0.0.1",
+        port,
+        Optional.empty(),
+        Optional.empty(),
+        4096,
+        Duration.ofSeconds(5),
+        3,
+        4096);
   }
 
   public String url() {

@@ -186,7 +186,7 @@ public final class MemoryService {
           "the " + what + " '" + text + "' has half a surrogate pair; give valid Unicode");
     }
     int bytes = text.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > MemorySettings.MAX_KEY_BYTES) {
+    if (bytes > settings.maxKeyBytes()) {
       throw new MemoryException(
           Code.TOO_LARGE,
           "the %s '%s...' has %d bytes, more than the limit of %d"
@@ -194,7 +194,7 @@ public final class MemoryService {
                   what,
                   text.substring(0, Math.min(text.length(), 20)),
                   bytes,
-                  MemorySettings.MAX_KEY_BYTES));
+                  settings.maxKeyBytes()));
     }
   }
 }

@@ -11,12 +11,18 @@ import java.time.Duration;
  * The settings of the shared memory: the section {@code mesh.memory}, which {@code reference.conf}
  * explains.
  *
+ * @param maxKeyBytes {@link #MAX_KEY_BYTES}, unless the deprecated {@code max-key-bytes} is set
  * @param limits what one group may hold
  * @param groups the number of groups over which the namespaces are distributed: {@code
  *     mesh.replication.groups}
  */
 public record MemorySettings(
-    int maxValueBytes, MemoryLimits limits, int maxWatches, Duration expiryInterval, int groups) {
+    int maxKeyBytes,
+    int maxValueBytes,
+    MemoryLimits limits,
+    int maxWatches,
+    Duration expiryInterval,
+    int groups) {
 
   /** The longest key and the longest name of a namespace, in bytes of UTF-8. */
   public static final int MAX_KEY_BYTES = 1024;
@@ -42,6 +48,9 @@ public record MemorySettings(
     CheckedConfig memory = CheckedConfig.section(root, "mesh.memory");
     MemorySettings settings =
         new MemorySettings(
+            memory.config().hasPath("max-key-bytes")
+                ? (int) memory.bytes("max-key-bytes", 16, 16 * 1024)
+                : MAX_KEY_BYTES,
             (int) memory.bytes("max-value-bytes", 1, 64L * MIB),
             new MemoryLimits(
                 memory.integer("max-keys", 1, Integer.MAX_VALUE),
@@ -68,6 +77,6 @@ public record MemorySettings(
    * namespace name.
    */
   long maxTransactionBytes() {
-    return maxValueBytes + 2L * MAX_KEY_BYTES;
+    return maxValueBytes + 2L * maxKeyBytes;
   }
 }
