@@ -90,11 +90,28 @@ public final class ClientOptions {
 
   private Credentials credentials() {
     Credentials tls = keys == null ? Credentials.NONE : Credentials.of(keys);
+    if (oldToken().isPresent()) {
+      console().report("mesh: MESH_TOKEN is deprecated for the token of HTTP; use MESH_HTTP_TOKEN");
+      return tls.withToken(oldToken().get());
+    }
     return token().map(tls::withToken).orElse(tls);
   }
 
   public static Optional<String> token() {
     return Optional.ofNullable(System.getenv("MESH_HTTP_TOKEN")).filter(token -> !token.isBlank());
+  }
+
+  /**
+   * Returns the token of the deprecated variable {@code MESH_TOKEN}, unless there are other
+   * credentials. A command that {@code mesh lock} runs has a session, and finds its fencing token
+   * in that variable.
+   */
+  public Optional<String> oldToken() {
+    if (keys != null || token().isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(System.getenv("MESH_TOKEN"))
+        .filter(token -> !token.isBlank() && System.getenv("MESH_SESSION") == null);
   }
 
   private static URI parse(String url) {

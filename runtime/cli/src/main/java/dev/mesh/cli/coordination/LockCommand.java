@@ -187,6 +187,8 @@ public final class LockCommand implements Callable<Integer> {
       throw Pause.interrupted();
     }
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    // The fencing token takes the place of an HTTP token in the deprecated variable.
+    mesh.oldToken().ifPresent(old -> builder.environment().put("MESH_HTTP_TOKEN", old));
     builder.environment().put("MESH_TOKEN", token);
     builder.environment().put("MESH_SESSION", session.id());
     try {

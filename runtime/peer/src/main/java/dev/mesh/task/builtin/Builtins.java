@@ -40,7 +40,10 @@ public final class Builtins {
   }
 
   private static Duration duration(String text) {
-    return DurationText.parse(text.matches("\\d{1,9}") ? text + "ms" : text)
+    if (text.matches("\\d{1,12}")) {
+      return Duration.ofMillis(Long.parseLong(text));
+    }
+    return DurationText.parse(text)
         .orElseThrow(
             () ->
                 new PermanentFailure(
