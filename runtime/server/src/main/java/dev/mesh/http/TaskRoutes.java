@@ -10,6 +10,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.ExtraFields;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.persistence.Stages;
 import dev.mesh.task.RunningHandler;
@@ -119,12 +120,16 @@ final class TaskRoutes extends AllDirectives {
     Tasks tasks = tasks();
     return new BodyReader(settings.maxBody(), system)
         .read(request)
-        .thenCompose(body -> tasks.enqueue(traced(TaskJson.parse(body.toArray()), request)))
-        .thenApply(
-            submitted ->
-                submitted.existing()
-                    ? JsonResponses.json(200, TaskJson.write(submitted.view()))
-                    : JsonResponses.json(202, TaskJson.brief(submitted.view())));
+        .thenApply(body -> ExtraFields.parse(body.toArray()))
+        .thenCompose(
+            sent ->
+                tasks.enqueue(traced(sent.task(), request)).thenApply(it -> accepted(sent, it)));
+  }
+
+  private static HttpResponse accepted(ExtraFields.Submission sent, Tasks.Submitted submitted) {
+    return submitted.existing()
+        ? JsonResponses.json(200, sent.warnIn(TaskJson.write(submitted.view())))
+        : JsonResponses.json(202, sent.warnIn(TaskJson.brief(submitted.view())));
   }
 
   /**

@@ -12,6 +12,7 @@ import dev.mesh.cli.client.OnSignal;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
+import dev.mesh.http.json.ExtraFields;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
@@ -185,8 +187,14 @@ public final class RunCommand implements Callable<Integer> {
   }
 
   private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, FileSender files, Job job) {
+    AtomicBoolean hasWarned = new AtomicBoolean();
     return inputs.tasks(
         input -> {
+          ExtraFields.removeFrom(input.task())
+              .filter(warning -> !hasWarned.getAndSet(true))
+              .ifPresent(
+                  warning ->
+                      mesh.console().report("mesh: %s: %s".formatted(input.name(), warning)));
           applyOptions(input.task());
           report.begins(input.task().path("id").asText(), input.name());
           if (send) {

@@ -49,14 +49,16 @@ public final class TaskJson {
   private TaskJson() {}
 
   /**
-   * Checks a task before a client sends it.
+   * Checks a task before a client sends it. The result still has any {@link ExtraFields}.
    *
    * @throws Problem if a peer would refuse the task as invalid
    */
   public static ObjectNode checked(String json) {
     ObjectNode root = object(json.getBytes(StandardCharsets.UTF_8));
     try {
-      parse(root);
+      ObjectNode known = root.deepCopy();
+      ExtraFields.removeFrom(known);
+      parse(known);
     } catch (TasksException e) {
       throw Problem.of(e);
     }
@@ -68,7 +70,7 @@ public final class TaskJson {
     return parse(object(json));
   }
 
-  private static ObjectNode object(byte[] json) {
+  static ObjectNode object(byte[] json) {
     if (Json.readTree(json) instanceof ObjectNode object) {
       return object;
     }
