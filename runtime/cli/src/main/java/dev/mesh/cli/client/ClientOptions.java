@@ -1,5 +1,6 @@
 package dev.mesh.cli.client;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
@@ -41,6 +42,8 @@ public final class ClientOptions {
 
   @Option(names = "--json", description = "Print JSON: one object, or one object on each line.")
   private boolean json;
+
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   public boolean json() {
     return json;
@@ -91,7 +94,9 @@ public final class ClientOptions {
   private Credentials credentials() {
     Credentials tls = keys == null ? Credentials.NONE : Credentials.of(keys);
     if (oldToken().isPresent()) {
-      console().report("mesh: MESH_TOKEN is deprecated for the token of HTTP; use MESH_HTTP_TOKEN");
+      if (!hasWarned.getAndSet(true)) {
+        console().report("mesh: MESH_TOKEN is deprecated as the HTTP token; use MESH_HTTP_TOKEN");
+      }
       return tls.withToken(oldToken().get());
     }
     return token().map(tls::withToken).orElse(tls);
