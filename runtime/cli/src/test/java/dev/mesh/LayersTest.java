@@ -14,6 +14,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.mesh.peer.PeerLifecycle;
+import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
@@ -101,7 +102,7 @@ class LayersTest {
           // OpenCalls also ends HTTP requests when the peer stops; the others are plain helpers.
           .ignoreDependency(
               resideInAPackage("dev.mesh.http.."),
-              belongToAnyOf(OpenCalls.class, Failures.class, Stages.class))
+              belongToAnyOf(OpenCalls.class, Errors.class, Failures.class, Stages.class))
           .ignoreDependency(
               resideInAPackage("dev.mesh.mcp.."),
               belongToAnyOf(JsonValues.class, Failures.class, Stages.class));
