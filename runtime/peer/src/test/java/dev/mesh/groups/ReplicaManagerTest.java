@@ -80,7 +80,8 @@ class ReplicaManagerTest {
   private final Set<GroupId> erased = ConcurrentHashMap.newKeySet();
   private final AtomicReference<Throwable> failed = new AtomicReference<>();
   private final ReplicaProxy replicas = new ReplicaProxy();
-  private volatile boolean isOldBuild;
+  private final Map<GroupId, KeyValueMachine> machines = new ConcurrentHashMap<>();
+ private volatile boolean isOldBuild;
   private Store store;
   private ActorTestKit kit;
 
@@ -195,11 +196,9 @@ class ReplicaManagerTest {
     statuses.clear();
 
     isOldBuild = false;
-    ReplicatedLogExtension logs = ReplicatedLogExtension.get(kit.system());
-    ReplicatedLog former = logs.log();
     start(directory(1, ALONE, 0));
-    ReplicatedLog log = await().until(logs::log, it -> !it.equals(former));
-    assertEquals("2,3", join(log.query(ONE, index, Bytes.utf8("k"))).asUtf8());
+    await().until(() -> statuses.get(ONE).log().appliedIndex() >= index);
+    assertEquals("2,3", join(machines.get(ONE).query(Bytes.utf8("k"))).asUtf8());
   }
 
   @Test
@@ -288,7 +287,7 @@ class ReplicaManagerTest {
                 store,
                 directory,
                 settings,
-                (group, name) -> new KeyValueMachine(store, group).readsLists(!isOldBuild),
+                (group, name) -> openMachine(group),
                 new PeerAdmission(SELF, MESH, 0, directory),
                 new ReplicaManager.Network(
                     refs,
@@ -297,6 +296,12 @@ class ReplicaManagerTest {
                     new ServiceMessages(),
                     new ActorProxy<>()),
                 new Host())));
+  }
+
+  private KeyValueMachine openMachine(GroupId group) {
+    KeyValueMachine machine = new KeyValueMachine(store, group).readsLists(!isOldBuild);
+    machines.put(group, machine);
+    return machine;
   }
 
   private final class Host implements ReplicaManager.Host {
