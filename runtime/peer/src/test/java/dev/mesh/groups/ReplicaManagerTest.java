@@ -81,7 +81,7 @@ class ReplicaManagerTest {
   private final AtomicReference<Throwable> failed = new AtomicReference<>();
   private final ReplicaProxy replicas = new ReplicaProxy();
   private final Map<GroupId, KeyValueMachine> machines = new ConcurrentHashMap<>();
- private volatile boolean isOldBuild;
+  private volatile boolean isOldBuild;
   private Store store;
   private ActorTestKit kit;
 
