@@ -3,6 +3,7 @@ package dev.mesh.persistence.store;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The store of a stopped peer, opened for inspection. Changes nothing in the folder, and does not
@@ -38,6 +39,23 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
 
   private static ReadOnlyStore open(
       Path folder, StoreSettings settings, Path scratch, Migrator migrator) {
+    return openLocked(
+        folder,
+        settings,
+        locked ->
+            isReadable(locked, settings, migrator)
+                ? Optional.empty()
+                : Optional.of(MigratedCopy.of(locked, scratch, settings, migrator)));
+  }
+
+  /** Opens a store as it is on disk, for a tool that knows the store's format by itself. */
+  public static ReadOnlyStore openAnyFormat(Path folder, StoreSettings settings) {
+    return openLocked(folder, settings, locked -> Optional.empty());
+  }
+
+  /** Locks a folder, and opens either its store or the copy that {@code copier} makes of it. */
+  private static ReadOnlyStore openLocked(
+      Path folder, StoreSettings settings, Function<Path, Optional<MigratedCopy>> copier) {
     Path absolute = folder.toAbsolutePath().normalize();
     Path db = absolute.resolve(Store.FILES);
     if (!Files.isDirectory(db)) {
@@ -48,9 +66,7 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
     FolderLock lock = FolderLock.takeToRead(absolute);
     Optional<MigratedCopy> copy = Optional.empty();
     try {
-      if (!isReadable(absolute, settings, migrator)) {
-        copy = Optional.of(MigratedCopy.of(absolute, scratch, settings, migrator));
-      }
+      copy = copier.apply(absolute);
       Path files = copy.map(it -> it.folder().resolve(Store.FILES)).orElse(db);
       return new ReadOnlyStore(absolute, lock, copy, RocksFiles.openReadOnly(files, settings));
     } catch (RuntimeException e) {

@@ -217,6 +217,9 @@ class MigrationsTest {
     Path folder = folderOfFormat(format);
     assertRefusedUnchanged(folder, remedy, () -> Store.open(folder, settings()));
     assertRefusedUnchanged(folder, remedy, () -> ReadOnlyStore.open(folder, settings()));
+    try (ReadOnlyStore store = ReadOnlyStore.openAnyFormat(folder, settings())) {
+      assertEquals(Optional.of(format), Position.readFormat(store));
+    }
   }
 
   @Test
