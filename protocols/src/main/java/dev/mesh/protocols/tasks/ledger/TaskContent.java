@@ -19,6 +19,13 @@ import java.util.zip.Checksum;
  */
 public record TaskContent(long digest, Bytes spec, Bytes payload) {
 
+  private static final long UNKNOWN_DIGEST = 0;
+
+  /** Returns the content of an ended task that was imported without its payload. */
+  public static TaskContent withUnknownPayload(Bytes spec) {
+    return new TaskContent(UNKNOWN_DIGEST, spec, Bytes.EMPTY);
+  }
+
   public static TaskContent of(TaskSpec spec, Bytes payload) {
     return of(spec, payload, Optional.empty());
   }
@@ -48,6 +55,18 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     spec.limit().ifPresent(limit -> sum.update(Bytes.utf8(limit.toString()).buffer()));
     spec.group().ifPresent(group -> sum.update(Bytes.utf8(group).buffer()));
     return sum.getValue();
+  }
+
+  /** Returns whether this content comes from {@link #withUnknownPayload}. */
+  public boolean isPayloadUnknown() {
+    return digest == UNKNOWN_DIGEST;
+  }
+
+  /** Returns whether a submission may repeat this task. Without a digest, the kind decides. */
+  public boolean mayBeRepeatedBy(TaskContent submitted) {
+    return isPayloadUnknown()
+        ? readKind().equals(submitted.readKind())
+        : digest == submitted.digest;
   }
 
   public TaskSpec readSpec() {

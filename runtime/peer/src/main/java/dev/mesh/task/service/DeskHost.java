@@ -170,22 +170,34 @@ final class DeskHost implements LeaderService {
     return machine.ended().complete(list.call(), list.open());
   }
 
-  /** Refuses a submission if an ended task with the same id has different content. */
+  /**
+   * Refuses a submission if an ended task with the same id has different content, and refuses to
+   * retry a task whose payload is unknown.
+   */
   private static Answer checked(Call call, Answer answer) {
-    boolean conflict =
-        call instanceof Call.Submit submit
-            && answer instanceof Answer.Found found
-            && found.task().record().content().digest() != submit.content().digest();
-    return conflict
-        ? new Answer.Refused(
-            call.number(), Reason.CONFLICT, Desk.conflict(((Call.Submit) call).id()))
-        : answer;
+    if (!(answer instanceof Answer.Found found)) {
+      return answer;
+    }
+    TaskRecord task = found.task().record();
+    if (call instanceof Call.Submit submit && !task.content().mayBeRepeatedBy(submit.content())) {
+      return new Answer.Refused(call.number(), Reason.CONFLICT, Desk.conflict(task.id()));
+    } else if (call instanceof Call.Retry && hasFailed(task) && task.content().isPayloadUnknown()) {
+      String message =
+          "task '%s' was migrated without its payload; submit it again under a new id"
+              .formatted(task.id());
+      return new Answer.Refused(call.number(), Reason.INVALID, message);
+    }
+    return answer;
+  }
+
+  private static boolean hasFailed(TaskRecord task) {
+    return task.end().filter(end -> end.status() == Status.FAILED).isPresent();
   }
 
   /** Runs a task again if it has failed. Returns whether it had failed. */
   boolean reopen(PeerId caller, Call.Retry call, TaskView found) {
     TaskRecord task = found.record();
-    boolean failed = task.end().filter(end -> end.status() == Status.FAILED).isPresent();
+    boolean failed = hasFailed(task);
     if (failed && desk.isPresent()) {
       desk.get().reopen(caller, call, task, node.now());
       node.wake();
