@@ -1,0 +1,5 @@
+/**
+ * {@code mesh migrate}, which turns data folders of format 2 into a backup. No other package knows
+ * that format. Begin with {@link dev.mesh.cli.migrate.Migration}.
+ */
+package dev.mesh.cli.migrate;
