@@ -1,0 +1,173 @@
+package dev.mesh.surface;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.Main;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.events.PeerMode;
+import dev.mesh.http.FakePeer;
+import dev.mesh.persistence.store.StoreFixtures;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Runs the commands with {@code --json}, and returns the lines of {@code command-output.txt}: the
+ * fields that they print, and their exit codes. A new command needs a call here.
+ */
+final class CommandOutput {
+  private final Set<String> lines = new TreeSet<>();
+  private final String peer;
+  private final String samples;
+  private final long beforeEvents;
+  private final Path data;
+  private final Path folder;
+
+  /**
+   * @param data the data folder of the peer at {@code url}
+   * @param folder an empty folder
+   */
+  CommandOutput(String url, Path data, SamplePeer samplePeer, Path folder) {
+    this.peer = " --mesh=" + url;
+    this.samples = " --mesh=" + samplePeer.url();
+    this.beforeEvents = samplePeer.beforeEvents();
+    this.data = data;
+    this.folder = folder;
+  }
+
+  Set<String> run() throws IOException {
+    tasks();
+    memory();
+    coordination();
+    operations();
+    folders();
+    exitCodes();
+    return lines;
+  }
+
+  private void tasks() throws IOException {
+    both("submit", "--kind=echo --id=c1 --payload=a --group=c");
+    print("submit", "--kind=echo --id=c2 --payload=a --wait=60s" + peer);
+    print("submit", "--kind=nobody --id=c3 --group=c" + peer);
+    both("task", "c2");
+    both("tasks", "--group=c");
+    both("signal", "c3 go");
+    print("cancel", "c3" + peer);
+    exits("submit", "the task has failed", "--kind=sleep --id=c4 --retries=0 --wait=60s" + peer);
+    both("retry", "c4");
+    print("group", "c" + peer);
+    both("pause", "paused");
+    both("resume", "paused");
+    Path file = Files.writeString(folder.resolve("tasks"), "{\"kind\":\"echo\",\"payload\":\"a\"}");
+    print("run", peer, file.toString());
+    print("schedule add", "--name=c --kind=echo --payload=a" + peer, "0 3 1 1 *");
+    print("schedule list", peer);
+    print("schedule remove", "c" + peer);
+  }
+
+  private void memory() {
+    String version = print("kv put", "a 1 --ttl=1h" + peer).path("version").asText();
+    print("kv get", "a" + peer);
+    print("kv cas", "a " + version + " 2" + peer);
+    print("kv add", "counter 1" + peer);
+    print("kv txn", "--if=b=absent --put=b=1 --delete=counter" + peer);
+    print("kv list", peer);
+    print("kv usage", peer);
+    print("kv delete", "a" + peer);
+    exits("kv cas", "the version differs", "b 99999 1" + peer);
+    exits("kv get", "the key is absent", "a" + peer);
+  }
+
+  private void coordination() {
+    print("locks", samples);
+    both("propose", "b --id=c --type=t --voters=v --threshold=1");
+    both("vote", "c yes --voter=v");
+    both("decision", "c");
+  }
+
+  private void operations() {
+    print("status", samples);
+    both("peers", "");
+    print("events", "--after=" + beforeEvents + samples);
+    print("drain", "a" + samples);
+    print("leave", "a --wait=0s" + samples);
+    print("forget", "a" + samples);
+    Stream.of("transfer", "add", "remove").forEach(it -> print("consensus " + it, "0 a" + samples));
+    print("consensus evidence", samples);
+    print("token add", "c" + peer);
+    print("token list", peer);
+    print("token revoke", "c" + peer);
+  }
+
+  private void folders() throws IOException {
+    String backup =
+        print("backup", peer, folder.resolve("backups").toString()).get("backup").asText();
+    print("restore", "", backup, "--data=" + folder.resolve("restored"));
+    Path copy = StoreFixtures.killedCopy(data, folder.resolve("copy"));
+    print("log inspect", "--entries", "--data=" + copy);
+    String keys = "--dir=" + folder.resolve("keys");
+    print("keys init", "", keys);
+    print("keys issue", "b", keys);
+    print("keys renew", "b", keys);
+    print("keys trust", "a client", "--data=" + folder.resolve("trusted"));
+    // Below a file, the folder cannot be written, so one check fails on every machine.
+    Path unusable = Files.createFile(folder.resolve("file")).resolve("data");
+    print(
+        "doctor",
+        "--port=%d --http=%d".formatted(Ports.free(), Ports.free()),
+        "--data=" + unusable);
+    print("bench gossip", "--peers=10 --seed=1");
+  }
+
+  private void exitCodes() throws IOException {
+    exits("task", "the task has completed", "c2 --wait=1s" + peer);
+    exits("task", "the task is unknown", "unknown" + peer);
+    exits("task", "an option is unknown", "c2 --unknown" + peer);
+    exits("submit", "the peer refuses a value", "--kind=echo --priority=1000" + peer);
+    exits("submit", "the wait is over", "--kind=nobody --wait=1ms" + peer);
+    Path file = Files.writeString(folder.resolve("failing"), "{\"kind\":\"sleep\",\"retries\":0}");
+    exits("run", "a task has failed", peer, file.toString());
+    exits("status", "the mesh is healthy", samples);
+    try (FakePeer cutOff = FakePeer.start()) {
+      cutOff.become(PeerMode.READ_ONLY);
+      exits("status", "there is no quorum", "--mesh=" + cutOff.url());
+    }
+  }
+
+  private void both(String command, String arguments) {
+    print(command, arguments + peer);
+    print(command, arguments + samples);
+  }
+
+  /** Records the fields that a command prints, and returns its last line. */
+  private JsonNode print(String command, String arguments, String... more) {
+    StringWriter out = new StringWriter();
+    StringWriter err = new StringWriter();
+    execute(out, err, command + " --json " + arguments, more);
+    List<JsonNode> printed = out.toString().lines().map(JsonShape::parse).toList();
+    assertFalse(printed.isEmpty(), () -> "mesh %s %s: %s".formatted(command, arguments, err));
+    for (JsonNode line : printed) {
+      JsonShape.describe(line, field -> lines.add("mesh %s | prints %s".formatted(command, field)));
+    }
+    return printed.get(printed.size() - 1);
+  }
+
+  private void exits(String command, String when, String arguments, String... more) {
+    int code = execute(new StringWriter(), new StringWriter(), command + " " + arguments, more);
+    lines.add("mesh %s | exits with %d when %s".formatted(command, code, when));
+  }
+
+  private static int execute(StringWriter out, StringWriter err, String words, String... more) {
+    return Main.execute(
+        new PrintWriter(out, true),
+        new PrintWriter(err, true),
+        Stream.concat(Stream.of(words.split(" +")), Stream.of(more)).toArray(String[]::new));
+  }
+}

@@ -1,0 +1,261 @@
+package dev.mesh.surface;
+
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.events.PeerMode;
+import dev.mesh.http.FakePeer;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Uses every HTTP route, and returns the lines of {@code routes.txt}. A new route needs a request
+ * here. An answer whose fields depend on timing must also come from the {@link SamplePeer}.
+ */
+final class Routes {
+  private static final String SPAN = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01";
+
+  private final Set<String> lines = new TreeSet<>();
+  private final RouteRecorder peer;
+  private final RouteRecorder samples;
+  private final long beforeEvents;
+
+  /** Sends requests to the real peer, whose answers are not recorded. */
+  private final RouteRecorder unrecorded;
+
+  Routes(String url, SamplePeer samplePeer) {
+    peer = new RouteRecorder(url, lines);
+    unrecorded = new RouteRecorder(url, new HashSet<>());
+    samples = new RouteRecorder(samplePeer.url(), lines);
+    beforeEvents = samplePeer.beforeEvents();
+  }
+
+  Set<String> use() {
+    submitTasks();
+    workOnTasks();
+    changeTasks();
+    schedules();
+    memory();
+    locks();
+    decisions();
+    observe();
+    administer();
+    refusals();
+    return lines;
+  }
+
+  private JsonNode both(String request) {
+    samples.ok(request);
+    return peer.ok(request);
+  }
+
+  private JsonNode both(String request, String json) {
+    samples.ok(request, json);
+    return peer.ok(request, json);
+  }
+
+  private void submit(String json) {
+    peer.call("POST /v1/tasks").json(json).expect(202);
+  }
+
+  private void submitTasks() {
+    submit("{'id':'t1','kind':'echo','payloadBase64':'/w==','group':'g'}");
+    submit(
+        """
+        {'id':'t2','kind':'nobody','payload':1,'capabilities':['gpu'],'placement':'hash',
+         'priority':1,'retries':1,'notBefore':'1h','deadline':'2h','after':['t1'],'group':'g',
+         'limit':{'key':'k','max':1,'per':'1s'},
+         'traceparent':'%s'}"""
+            .formatted(SPAN));
+    samples.ok("POST /v1/tasks", "{'kind':'echo','notify':'https://example.org/ended'}");
+    submit("{'kind':'nobody','payload':'a','afterAny':['t2'],'agree':{'of':3,'matching':2}}");
+    both("GET /v1/tasks/{id=t1}?wait=60s");
+    both("POST /v1/tasks", "{'id':'t1','kind':'echo','payloadBase64':'/w==','group':'g'}");
+    peer.call("POST /v1/tasks").header("traceparent", SPAN).json("{'kind':'echo'}").expect(202);
+    peer.call("POST /v1/tasks")
+        .body("application/x-ndjson", "{'kind':'echo'}\n{'kind':1}\n")
+        .expect(200);
+    both("GET /v1/tasks?status=completed&group=g&limit=10&after=a");
+    both("GET /v1/tasks?ids=t1,unknown&wait=1s");
+    both("GET /v1/tasks/{id=t1}/handler");
+  }
+
+  private void workOnTasks() {
+    submit("{'id':'w1','kind':'outside','payloadBase64':'/w==','traceparent':'" + SPAN + "'}");
+    submit("{'id':'w2','kind':'other','payload':'a','retries':0}");
+    String claim = "{'worker':'w','kinds':['outside'],'capabilities':['gpu'],'max':1,'wait':'60s',";
+    JsonNode first = both("POST /v1/work", claim + "'lease':'60s'}").get(0);
+    String token = "{'token':" + first.get("token");
+    both("POST /v1/tasks/{id=w1}/progress", token + ",'progress':'half'}");
+    both("POST /v1/tasks/{id=w1}/result", token + ",'resultBase64':'/w=='}");
+    samples.ok("POST /v1/tasks/{id=w1}/result", token + ",'result':'done'}");
+    String named = "{'worker':'w','task':'w2','wait':'60s','session':'%s'}".formatted(session());
+    token = "{'token':" + peer.ok("POST /v1/work", named).at("/0/token");
+    peer.ok("POST /v1/tasks/{id=w2}/result", token + ",'error':'no'}");
+    peer.call("POST /v1/tasks/{id=w2}/progress").json(token + "}").expect(409);
+  }
+
+  private void changeTasks() {
+    both("POST /v1/tasks/{id=w2}/retry");
+    for (RouteRecorder each : List.of(peer, samples)) {
+      each.call("POST /v1/tasks/{id=w2}/signals/{name=go}").body("text/plain", "a").expect(200);
+    }
+    both("DELETE /v1/tasks/{id=w2}");
+    both("POST /v1/kinds/{kind=other}/pause");
+    both("GET /v1/kinds");
+    both("POST /v1/kinds/{kind=other}/resume");
+    peer.ok("DELETE /v1/groups/{name=g}");
+    peer.ok("GET /v1/groups/{name=g}?wait=1s");
+  }
+
+  private void schedules() {
+    String rules = "{'when':'0 3 1 1 *','zone':'UTC','missed':'none','overlap':'skip',";
+    peer.ok("PUT /v1/schedules/{name=s}", rules + "'task':{'kind':'echo','payload':'a'}}");
+    peer.ok("GET /v1/schedules/{name=s}");
+    peer.ok("GET /v1/schedules");
+    peer.ok("PUT /v1/schedules/{name=s}", rules + "'task':{'kind':'echo','payloadBase64':'/w=='}}");
+    peer.ok("GET /v1/schedules/{name=s}");
+    peer.ok("GET /v1/schedules");
+    peer.ok("DELETE /v1/schedules/{name=s}");
+  }
+
+  private void memory() {
+    String all = " /v1/memory/{namespace=routes}";
+    String one = all + "/{key=a}";
+    String session = session();
+    peer.call("PUT" + one + "?ttl=1h")
+        .header("If-None-Match", "*")
+        .body("text/plain", "a")
+        .expect(200);
+    peer.call("PUT" + one).header("If-Match", "\"99999\"").expect(412);
+    peer.ok("GET" + one + "?consistency=stale");
+    peer.call("PUT" + all + "/{key=b}?session=" + session).body("text/plain", "b").expect(200);
+    peer.ok("PUT" + all + "/{key=counter}?add=1");
+    peer.ok(
+        "POST" + all,
+        """
+        {'compare':[{'key':'c','version':0}],
+         'write':[{'key':'c','value':'c','ttl':'1h'},{'key':'counter','delete':true},
+                  {'key':'d','valueBase64':'/w==','session':'%s'}]}"""
+            .formatted(session));
+    peer.ok("GET" + all);
+    peer.ok("GET" + all + "?prefix=&after=a&limit=1&consistency=stale");
+    peer.ok("GET" + all + "?usage=true");
+    peer.call("GET" + all + "?watch=true&prefix=").until("ready").expect(200);
+    JsonNode last = peer.call("PUT" + all + "/{key=e}").body("text/plain", "e").expect(200);
+    peer.ok("DELETE" + all + "/{key=e}");
+    peer.call("PUT" + all + "/{key=f}?ttl=1h").body("text/plain", "f").expect(200);
+    peer.call("PUT" + all + "/{key=g}?ttl=1ms").body("text/plain", "g").expect(200);
+    peer.call("GET" + all + "?watch=true&since=" + last.get("version"))
+        .header("Last-Event-ID", last.get("version").asText())
+        .until("expire")
+        .expect(200);
+    peer.call("GET" + all + "/{key=e}").expect(404);
+  }
+
+  private String session() {
+    return peer.call("POST /v1/sessions")
+        .json("{'timeout':'5m','owner':'o'}")
+        .expect(201)
+        .path("id")
+        .asText();
+  }
+
+  private void locks() {
+    String session = session();
+    String lock = " /v1/locks/{name=l}";
+    String held = "{'session':'" + session + "',";
+    peer.ok("PUT /v1/sessions/{id=" + session + "}");
+    JsonNode token = peer.ok("POST" + lock, held + "'mode':'shared','wait':'1s'}").get("token");
+    peer.ok("POST /v1/locks/{name=semaphore}", held + "'permits':2}");
+    peer.call("POST" + lock).json("{'session':'%s'}".formatted(session())).expect(409);
+    both("GET" + lock);
+    both("GET /v1/locks");
+    peer.ok("DELETE" + lock + "?session=" + session + "&token=" + token);
+    peer.ok("DELETE /v1/sessions/{id=" + session + "}");
+    peer.call("PUT /v1/sessions/{id=" + session + "}").expect(404);
+  }
+
+  private void decisions() {
+    String proposal =
+        """
+        {'id':'d','type':'t','body':'b','voters':['v'],'threshold':1,'deadline':'1h',
+         'protocol':'raft'}""";
+    for (RouteRecorder each : List.of(peer, samples)) {
+      each.call("POST /v1/decisions").json(proposal).expect(201);
+    }
+    both("POST /v1/decisions/{id=d}/votes", "{'voter':'v','approve':true}");
+    both("GET /v1/decisions/{id=d}?wait=1s");
+    both("GET /v1/decisions");
+    peer.call("POST /v1/decisions").json("{'body':'b','protocol':'gossip'}").expect(201);
+  }
+
+  private void observe() {
+    await()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> unrecorded.ok("GET /v1/peers").at("/0/load").has("slots"));
+    for (String name : List.of("health", "ready", "status", "peers", "consensus", "metrics")) {
+      both("GET /v1/" + name);
+    }
+    both("GET /v1/consensus/evidence");
+    both("GET /v1/report?timeframe=1h");
+    both("GET /v1/history?timeframe=1h");
+    peer.ok("GET /v1/events?follow=false");
+    samples
+        .call("GET /v1/events?follow=false&after=0")
+        .header("Last-Event-ID", Long.toString(beforeEvents))
+        .expect(200);
+    samples.call("GET /v1/live?name=/v1/kinds").until("name").expect(200);
+    peer.ok("GET /metrics");
+    peer.ok("GET /");
+    peer.call("POST /mcp?tools=all&agent=a&swarm=default")
+        .body("application/json", "{'jsonrpc':'2.0','id':1,'method':'tools/list'}")
+        .expect(200);
+  }
+
+  private void administer() {
+    String self = unrecorded.ok("GET /v1/health").path("peer").asText();
+    both("POST /v1/peers/{id=" + self + "}/drain", "{'undo':true}");
+    both("DELETE /v1/peers/{id=" + self + "}/drain");
+    samples.ok("POST /v1/peers/{id=a}/leave");
+    samples.ok("POST /v1/peers/{id=a,b}/forget");
+    samples.ok("POST /v1/consensus/{group=0}/members", "{'add':'a'}");
+    samples.ok("POST /v1/consensus/{group=0}/members", "{'remove':'a'}");
+    samples.ok("POST /v1/consensus/{group=0}/transfer", "{'to':'a'}");
+    peer.call("POST /v1/tokens").json("{'name':'n','role':'read'}").expect(201);
+    peer.ok("GET /v1/tokens");
+    peer.ok("DELETE /v1/tokens/{name=n}");
+
+    samples.call("POST /v1/backups").expect(201);
+    JsonNode manifest = peer.call("POST /v1/backups").expect(201);
+    String backup = " /v1/backups/{id=%s}".formatted(manifest.path("id").asText());
+    JsonNode file = manifest.at("/files/0");
+    peer.ok(
+        "GET" + backup + "?peer=%s&file=%s&offset=0".formatted(self, file.get("name").asText()));
+    peer.ok("DELETE" + backup);
+    samples.ok("GET /v1/backups/pbft?group=a");
+    peer.call("POST /v1/groups/{name=g}/begin").opaque("peers").expect(200);
+    peer.call("POST /v1/groups/{name=g}/end").opaque("report").expect(200);
+  }
+
+  private void refusals() {
+    peer.call("POST /v1/tasks").json("{'kind':1}").expect(400);
+    peer.call("POST /v1/tasks").json("{'id':'t1','kind':'another'}").expect(409);
+    peer.call("POST /v1/tasks").body("text/plain", "a").expect(415);
+    peer.call("GET /v1/tasks/{id=unknown}").expect(404);
+    peer.call("GET /v1/decisions/{id=unknown}").expect(404);
+    peer.call("GET /v1/schedules/{name=unknown}").expect(404);
+    try (FakePeer starting = FakePeer.start()) {
+      starting.become(PeerMode.STARTING);
+      RouteRecorder unready = new RouteRecorder(starting.url(), lines);
+      unready.call("GET /v1/tasks").expect(503);
+      unready.call("GET /v1/ready").expect(503);
+      starting.become(PeerMode.READ_ONLY);
+      unready.ok("GET /v1/peers");
+    }
+  }
+}
