@@ -68,6 +68,18 @@ public interface StateMachine {
    */
   List<Bytes> apply(long index, List<Bytes> commands);
 
+  /**
+   * Applies the commands of one entry by the rules of a feature level. A machine with a command or
+   * rule of a later level overrides this method, and refuses that command below its level.
+   *
+   * @param level the level that the leader has written into the entry, so the same at all replicas.
+   *     Just after a raise, a new leader may still write the level before; a machine whose rule
+   *     must not switch back keeps the highest level in its state
+   */
+  default List<Bytes> apply(long index, int level, List<Bytes> commands) {
+    return apply(index, commands);
+  }
+
   /** Applies an entry without commands. */
   void advance(long index);
 

@@ -6,6 +6,7 @@ import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.UnreadableCommandException;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.raft.log.Entry;
 import dev.mesh.protocols.raft.log.EntryType;
 import dev.mesh.protocols.raft.log.SnapshotMark;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 final class Applier {
   private final StateMachine machine;
   private final ClientRequests clients;
+  private final Build build;
   private final Runnable onWritable;
   private final Deque<Entry> waiting = new ArrayDeque<>();
   private boolean paused;
@@ -34,9 +36,15 @@ final class Applier {
    * @param onWritable called on any thread when backpressure from the machine ends; makes the
    *     replica call {@link #resume} on its own thread
    */
-  Applier(StateMachine machine, ClientRequests clients, long appliedTerm, Runnable onWritable) {
+  Applier(
+      StateMachine machine,
+      ClientRequests clients,
+      Build build,
+      long appliedTerm,
+      Runnable onWritable) {
     this.machine = machine;
     this.clients = clients;
+    this.build = build;
     this.appliedTerm = appliedTerm;
     this.onWritable = onWritable;
   }
@@ -96,7 +104,13 @@ final class Applier {
 
   private List<Bytes> applyCommands(Entry entry) {
     try {
-      return machine.apply(entry.index(), CommandBatch.split(entry.payload()));
+      int level = CommandBatch.levelOf(entry.payload());
+      if (level > build.maxLevel()) {
+        throw new UnreadableCommandException(
+            "it has feature level %d, and this build supports up to %d"
+                .formatted(level, build.maxLevel()));
+      }
+      return machine.apply(entry.index(), level, CommandBatch.split(entry.payload()));
     } catch (UnreadableCommandException | MalformedException e) {
       throw new UnreadableCommandException(
           "it cannot read entry " + entry.index() + " (" + e.getMessage() + ")", e);

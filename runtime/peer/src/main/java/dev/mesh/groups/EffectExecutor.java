@@ -4,6 +4,7 @@ import dev.mesh.groups.calls.ClientRequests;
 import dev.mesh.groups.calls.GroupMessage;
 import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.raft.Effect;
 import dev.mesh.protocols.raft.Input;
 import dev.mesh.protocols.raft.Raft;
@@ -29,7 +30,8 @@ final class EffectExecutor {
       ClientRequests clients,
       AdminRequests admins,
       StatusReporter status,
-      ServiceRunner service) {}
+      ServiceRunner service,
+      Build build) {}
 
   private final RaftReplica.Parts parts;
   private final Raft raft;
@@ -66,6 +68,7 @@ final class EffectExecutor {
         new Applier(
             parts.storage().machine(),
             clients,
+            collaborators.build(),
             parts.storage().applied().term(),
             () -> replica.tell(new RaftReplica.MachineWritable()));
     this.snapshots =

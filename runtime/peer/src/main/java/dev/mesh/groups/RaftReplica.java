@@ -7,6 +7,7 @@ import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.calls.LocalReplica;
 import dev.mesh.persistence.machine.StateMachine;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.raftlog.LogWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -123,7 +124,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     this.raft = parts.raft();
     this.self = context.getSelf();
     this.timers = new RaftTimers(this::onTimer);
-    this.clients = new ClientRequests(machine, settings, parts.local());
+    FeatureGate gate = FeatureGate.get(context.getSystem());
+    this.clients = new ClientRequests(machine, settings, parts.local(), gate::level);
     this.status = new StatusReporter(parts);
     this.admins = new AdminRequests(parts.self(), raft);
     this.compactor = new LogCompactor(raft, machine, settings);
@@ -136,7 +138,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
                 clients,
                 admins,
                 status,
-                new ServiceRunner(parts.leaderService(), this::propose)),
+                new ServiceRunner(parts.leaderService(), this::propose),
+                gate.build()),
             self,
             this::step);
     parts.local().open(() -> self.tell(Turn.TAKE_LOCAL_PROPOSALS));

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -60,6 +61,7 @@ public final class ClientRequests {
   private final StateMachine machine;
   private final GroupSettings settings;
   private final LocalReplica local;
+  private final IntSupplier level;
 
   /** The full batches. The next three fields are the batch that is being gathered. */
   private final List<Input.Propose> batches = new ArrayList<>();
@@ -80,10 +82,15 @@ public final class ClientRequests {
   private final Map<ActorRef<GroupCall.Reply>, List<GroupCall.Answer>> answers = new HashMap<>();
   private long lastId;
 
-  public ClientRequests(StateMachine machine, GroupSettings settings, LocalReplica local) {
+  /**
+   * @param level returns the feature level that this peer knows, which goes into each entry
+   */
+  public ClientRequests(
+      StateMachine machine, GroupSettings settings, LocalReplica local, IntSupplier level) {
     this.machine = machine;
     this.settings = settings;
     this.local = local;
+    this.level = level;
   }
 
   // Commands.
@@ -129,7 +136,7 @@ public final class ClientRequests {
   private void endBatch() {
     if (!commands.isEmpty()) {
       proposing.put(++lastId, callers);
-      batches.add(new Input.Propose(lastId, CommandBatch.join(commands)));
+      batches.add(new Input.Propose(lastId, CommandBatch.join(level.getAsInt(), commands)));
       commands = new ArrayList<>(commands.size());
       callers = new ArrayList<>(callers.size());
       gatheredBytes = 0;

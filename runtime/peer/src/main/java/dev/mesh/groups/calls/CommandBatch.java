@@ -2,6 +2,7 @@ package dev.mesh.groups.calls;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,9 +12,12 @@ import java.util.List;
  * are then stored and sent unchanged, and split without copying when the entry is applied.
  *
  * <p>Layout: format version (1 byte), then for each command its length (4 bytes) and its bytes.
+ * Above the base level, the format is {@value #WITH_LEVEL}, and the feature level (4 bytes) comes
+ * before the commands.
  */
 public final class CommandBatch {
   private static final byte VERSION = 1;
+  private static final byte WITH_LEVEL = 2;
   private static final int HEADER = 1;
   private static final int LENGTH = 4;
 
@@ -24,13 +28,25 @@ public final class CommandBatch {
     return LENGTH + length;
   }
 
+  /** Returns a batch at the base level. */
   public static Bytes join(List<Bytes> commands) {
-    int size = HEADER;
+    return join(Build.BASE_LEVEL, commands);
+  }
+
+  /** Returns a batch that every replica applies by the rules of a feature level. */
+  public static Bytes join(int level, List<Bytes> commands) {
+    boolean isBase = level == Build.BASE_LEVEL;
+    int size = isBase ? HEADER : HEADER + Integer.BYTES;
     for (Bytes command : commands) {
       size += sizeOf(command.length());
     }
     byte[] batch = new byte[size];
-    ByteBuffer out = ByteBuffer.wrap(batch).put(VERSION);
+    ByteBuffer out = ByteBuffer.wrap(batch);
+    if (isBase) {
+      out.put(VERSION);
+    } else {
+      out.put(WITH_LEVEL).putInt(level);
+    }
     for (Bytes command : commands) {
       out.putInt(command.length());
       command.copyTo(out);
@@ -45,15 +61,27 @@ public final class CommandBatch {
    */
   public static List<Bytes> split(Bytes batch) {
     BinaryReader in = new BinaryReader(batch);
-    int version = in.u8();
-    if (version != VERSION) {
-      throw new BinaryReader.MalformedException(
-          "a batch of commands has the unknown format " + version);
-    }
+    readLevel(in);
     List<Bytes> commands = new ArrayList<>();
     while (in.hasMore()) {
       commands.add(in.bytes());
     }
     return commands;
+  }
+
+  /** Returns the feature level of a batch. */
+  public static int levelOf(Bytes batch) {
+    return readLevel(new BinaryReader(batch));
+  }
+
+  private static int readLevel(BinaryReader in) {
+    int version = in.u8();
+    return switch (version) {
+      case VERSION -> Build.BASE_LEVEL;
+      case WITH_LEVEL -> in.i32();
+      default ->
+          throw new BinaryReader.MalformedException(
+              "a batch of commands has the unknown format " + version);
+    };
   }
 }
