@@ -119,7 +119,13 @@ public record BackupFolder(Path root) {
             exact.add(new Manifest.Group(it.number(), it.name(), copy.index(), it.peer())));
     exact.sort(Comparator.comparingInt(Manifest.Group::number));
     Manifest manifest =
-        new Manifest(planned.id(), planned.slicedGroups(), exact, pbftGroups, planned.files());
+        new Manifest(
+            planned.id(),
+            planned.slicedGroups(),
+            planned.level(),
+            exact,
+            pbftGroups,
+            planned.files());
     Files.write(draft.resolve(MANIFEST), JsonValues.write(manifest).toArray());
   }
 

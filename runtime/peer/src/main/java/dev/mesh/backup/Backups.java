@@ -11,9 +11,8 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.Stages;
-import dev.mesh.persistence.machine.directory.DirectoryQuery;
+import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import java.io.IOException;
@@ -53,15 +52,20 @@ public record Backups(
   public static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   public CompletionStage<Manifest> begin() {
-    return log.get()
-        .readIndex(GroupId.META)
-        .thenCompose(index -> log.get().query(GroupId.META, index, new DirectoryQuery(0).encode()))
-        .thenApply(
-            answer ->
-                DirectoryQuery.decodeAnswer(answer)
-                    .orElseThrow(() -> refusal("the mesh is still being founded")))
+    return readDirectory()
         .thenCompose(
             directory -> operations.overview().thenCompose(groups -> begin(directory, groups)));
+  }
+
+  private CompletionStage<Directory> readDirectory() {
+    return DirectoryClient.latest(log.get())
+        .thenApply(
+            directory -> {
+              if (!directory.isFounded()) {
+                throw refusal("the mesh is still being founded");
+              }
+              return directory;
+            });
   }
 
   private CompletionStage<Manifest> begin(Directory directory, List<GroupOverview> overview) {
@@ -72,11 +76,17 @@ public record Backups(
     String id = UUID.randomUUID().toString();
     return Stages.each(overview.subList(1, overview.size()), group -> plan(group, sources))
         .thenCompose(
-            plan ->
-                createCheckpoints(id, plan)
-                    .thenApply(
-                        files ->
-                            new Manifest(id, directory.slicedGroups(), plan, Map.of(), files)));
+            plan -> createCheckpoints(id, plan).thenCompose(files -> manifest(id, plan, files)));
+  }
+
+  /** Reads the level after the checkpoints exist, because it may have risen in the meantime. */
+  private CompletionStage<Manifest> manifest(
+      String id, List<Manifest.Group> plan, List<Manifest.StoreFile> files) {
+    return readDirectory()
+        .thenApply(
+            now ->
+                new Manifest(
+                    id, now.slicedGroups(), now.levels().current(), plan, Map.of(), files));
   }
 
   /**

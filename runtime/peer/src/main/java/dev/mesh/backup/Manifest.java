@@ -2,6 +2,7 @@ package dev.mesh.backup;
 
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Names;
+import dev.mesh.protocols.directory.Build;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -18,17 +19,30 @@ import java.util.zip.CheckedInputStream;
  *
  * @param id the backup's id, which identifies the peers' checkpoints while the backup is under way
  * @param slicedGroups the mesh's {@code mesh.replication.groups}
+ * @param level the mesh's feature level after all groups were copied; a restored mesh starts there
  * @param groups all groups but group 0, which a restore creates from scratch
  * @param pbftGroups the sequence number at which each pBFT group was copied, by the group's name
  */
 public record Manifest(
     String id,
     int slicedGroups,
+    int level,
     List<Group> groups,
     Map<String, Long> pbftGroups,
     List<StoreFile> files) {
   public Manifest {
     pbftGroups = Objects.requireNonNullElse(pbftGroups, Map.of()); // absent in older backups
+    level = Math.max(level, Build.BASE_LEVEL); // absent in older backups
+  }
+
+  /** Describes a backup at the base level. */
+  public Manifest(
+      String id,
+      int slicedGroups,
+      List<Group> groups,
+      Map<String, Long> pbftGroups,
+      List<StoreFile> files) {
+    this(id, slicedGroups, Build.BASE_LEVEL, groups, pbftGroups, files);
   }
 
   /** A group at one commit index, and the peer whose checkpoint contains the group. */

@@ -3,6 +3,7 @@ package dev.mesh.backup;
 import dev.mesh.groups.calls.CommandBatch;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.Store;
@@ -50,6 +51,10 @@ public final class Restore {
           "%s already has a peer's data; restore into an empty folder".formatted(dataFolder));
     }
     Manifest manifest = BackupFolder.manifestOf(backup);
+    Optional<String> objection = FeatureGate.THIS_BUILD.objection(manifest.level());
+    if (objection.isPresent()) {
+      throw new IOException("%s cannot be restored: %s".formatted(backup, objection.get()));
+    }
     BackupFolder.deleteUnfinished(Files.createDirectories(dataFolder));
     Path draft = Files.createTempDirectory(dataFolder, BackupFolder.UNFINISHED);
     try {
@@ -59,7 +64,7 @@ public final class Restore {
         PeerMetadata metadata = PeerMetadata.in(store);
         founder = metadata.self(peerName);
         metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
-        Directory directory = directory(manifest, founder);
+        Directory directory = directory(manifest, founder).startingAt(manifest.level());
         metadata.save(directory);
         Map<GroupId, Bytes> pending = new HashMap<>(tokenRaises(directory));
         BackupFolder.forEachGroup(

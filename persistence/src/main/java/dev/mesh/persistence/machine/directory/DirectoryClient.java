@@ -40,7 +40,11 @@ public final class DirectoryClient {
 
   /** Reads a directory with all changes that were acknowledged before this call. */
   public CompletionStage<Directory> latest() {
-    ReplicatedLog log = logs.log();
+    return latest(logs.log());
+  }
+
+  /** Reads the directory as {@link #latest()} does, from the given log. */
+  public static CompletionStage<Directory> latest(ReplicatedLog log) {
     return log.readIndex(GroupId.META)
         .thenCompose(index -> log.query(GroupId.META, index, new DirectoryQuery(0).encode()))
         .thenApply(answer -> DirectoryQuery.decodeAnswer(answer).orElse(Directory.EMPTY));
