@@ -14,6 +14,7 @@ import dev.mesh.cli.demo.DemoCommand;
 import dev.mesh.cli.operations.BackupCommand;
 import dev.mesh.cli.operations.DoctorCommand;
 import dev.mesh.cli.operations.RestoreCommand;
+import dev.mesh.cli.operations.UpgradeCommand;
 import dev.mesh.cli.security.KeysCommand;
 import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.task.CancelCommand;
@@ -89,6 +90,7 @@ public final class Main implements Runnable {
           DrainCommand.class,
           LeaveCommand.class,
           ForgetCommand.class,
+          UpgradeCommand.class,
           DoctorCommand.class,
           BackupCommand.class,
           RestoreCommand.class,

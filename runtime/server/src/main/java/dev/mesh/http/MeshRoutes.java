@@ -25,6 +25,7 @@ import org.apache.pekko.http.javadsl.server.directives.RouteAdapter;
  *   <li>{@code /v1/health}, {@code /v1/ready}, {@code /v1/status}: {@link StatusRoutes}
  *   <li>{@code /v1/metrics}, {@code /v1/report}, {@code /metrics}: {@link MetricRoutes}
  *   <li>{@code /v1/peers}: {@link PeerRoutes}
+ *   <li>{@code /v1/upgrade}: {@link UpgradeRoutes}
  *   <li>{@code /v1/tasks}: {@link TaskRoutes}
  *   <li>{@code /v1/work}: {@link WorkRoutes}
  *   <li>{@code /v1/schedules}: {@link ScheduleRoutes}
@@ -105,6 +106,8 @@ final class MeshRoutes extends AllDirectives {
             "consensus",
             () -> access.changesNeed(Role.ADMIN, new ConsensusRoutes(mesh, bodies).route())),
         pathPrefix("backups", () -> access.allNeed(Role.ADMIN, new BackupRoutes(mesh).route())),
+        pathPrefix(
+            "upgrade", () -> access.changesNeed(Role.ADMIN, new UpgradeRoutes(mesh).route())),
         pathPrefix("kinds", () -> access.changesNeed(Role.ADMIN, new KindRoutes(mesh).route())),
         pathPrefix(
             "tokens", () -> access.allNeed(Role.ADMIN, new TokenRoutes(tokens, bodies).route())));
@@ -145,7 +148,7 @@ final class MeshRoutes extends AllDirectives {
               "not-found",
               "there is no such route; there are /v1/health, /v1/status, /v1/peers, /v1/tasks, /v1/work,"
                   + " /v1/schedules, /v1/groups, /v1/kinds, /v1/memory, /v1/sessions, /v1/locks, /v1/decisions,"
-                  + " /v1/consensus, /v1/events, /v1/metrics, /v1/report, /v1/tokens and /mcp");
+                  + " /v1/consensus, /v1/upgrade, /v1/events, /v1/metrics, /v1/report, /v1/tokens and /mcp");
       case 405 ->
           new Problem(
               status,
