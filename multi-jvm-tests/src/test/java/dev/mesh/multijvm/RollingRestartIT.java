@@ -3,9 +3,10 @@ package dev.mesh.multijvm;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.Mesh;
+import dev.mesh.cli.Main;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
@@ -37,7 +38,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Restarts all peers one by one, as for an update, while clients use the peers that are running.
  * With {@code -Dmesh.previous.jar=JAR}, the peers begin with that build, and restart with the
- * current one.
+ * current one. A build without feature levels cannot be upgraded one by one, so all its peers stop
+ * first.
  */
 @Tag("long")
 class RollingRestartIT {
@@ -68,19 +70,47 @@ class RollingRestartIT {
       target = mesh.peer(1);
       CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> write(memory));
       CompletableFuture<Void> tasks = CompletableFuture.runAsync(this::submit);
-      for (int i = 0; i < mesh.peers().size(); i++) {
-        target = mesh.peer((i + 1) % mesh.peers().size());
-        restart(mesh.peer(i));
+      boolean hasLevels = target.client().get("/v1/upgrade").status() != 404;
+      if (hasLevels) {
+        restartOneByOne(mesh);
       }
+      await().atMost(TestPeer.TIMEOUT).until(() -> !written.isEmpty() && !submitted.isEmpty());
       done.set(true);
       writes.join();
       tasks.join();
+      if (!hasLevels) {
+        assertRefusesToRoll(mesh.peer(0));
+        stopAllStartAll(mesh);
+      }
 
       written.forEach((key, value) -> assertEquals(value, read(memory, key)));
       TestClient client = mesh.peer(0).client();
       TaskChecks.awaitCompleted(client, submitted);
       TaskChecks.assertAcceptedOnce(mesh.peers(), client, submitted);
     }
+  }
+
+  private void restartOneByOne(TestMesh mesh) {
+    for (int i = 0; i < mesh.peers().size(); i++) {
+      target = mesh.peer((i + 1) % mesh.peers().size());
+      restart(mesh.peer(i));
+    }
+  }
+
+  /** Checks that this build names the remedy, and leaves the folder to the previous build. */
+  private static void assertRefusesToRoll(PeerProcess peer) {
+    assertEquals(0, peer.stop(), peer.jvm()::logTail);
+    peer.start();
+    assertEquals(1, peer.jvm().awaitExit(TestPeer.TIMEOUT));
+    assertTrue(peer.jvm().logTail().contains("stop all peers of the mesh"), peer.jvm()::logTail);
+    peer.startBuild(PREVIOUS.orElseThrow());
+    peer.awaitHealth("ok");
+  }
+
+  private static void stopAllStartAll(TestMesh mesh) {
+    mesh.peers().forEach(PeerProcess::stop);
+    mesh.peers().forEach(PeerProcess::start);
+    mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
   }
 
   /**
@@ -93,7 +123,7 @@ class RollingRestartIT {
 
   private static Path currentJar() {
     return Path.of(
-        URI.create(Mesh.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+        URI.create(Main.class.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 
   private void restart(PeerProcess peer) {

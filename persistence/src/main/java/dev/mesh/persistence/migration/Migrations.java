@@ -74,6 +74,11 @@ public final class Migrations implements Migrator {
   }
 
   @Override
+  public boolean needsMigration(Path folder, StoreReader meta) {
+    return position(folder, meta).filter(it -> !stepsAfter(it).isEmpty()).isPresent();
+  }
+
+  @Override
   public void check(Path folder, StoreReader meta, StoreSettings settings) {
     Optional<Position> position = position(folder, meta);
     if (position.isPresent() && !stepsAfter(position.get()).isEmpty()) {

@@ -16,6 +16,9 @@ public interface Migrator {
    */
   boolean isReadable(Path folder, StoreReader meta);
 
+  /** Returns whether {@link #migrate} would change a store that is not new. */
+  boolean needsMigration(Path folder, StoreReader meta);
+
   /**
    * Checks that {@link #migrate} can run. Changes nothing.
    *

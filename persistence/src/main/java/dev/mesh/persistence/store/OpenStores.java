@@ -64,7 +64,12 @@ public final class OpenStores {
    *     process
    */
   public static Lease acquire(Path folder, StoreSettings settings) {
-    return acquire(folder, settings, engine -> engine);
+    return acquire(folder, settings, Migrator.installed());
+  }
+
+  /** Acquires a lease as {@link #acquire(Path, StoreSettings)} does, with these migrations. */
+  public static Lease acquire(Path folder, StoreSettings settings, Migrator migrator) {
+    return acquire(folder, settings, engine -> engine, migrator);
   }
 
   /**
@@ -72,6 +77,11 @@ public final class OpenStores {
    * engine, for example to inject failures in a test.
    */
   static Lease acquire(Path folder, StoreSettings settings, UnaryOperator<Engine> wrap) {
+    return acquire(folder, settings, wrap, Migrator.installed());
+  }
+
+  private static Lease acquire(
+      Path folder, StoreSettings settings, UnaryOperator<Engine> wrap, Migrator migrator) {
     Path key = folder.toAbsolutePath().normalize();
     synchronized (OPEN) {
       Shared shared = OPEN.get(key);
@@ -80,7 +90,7 @@ public final class OpenStores {
         throw new StoreException(first.getMessage(), first);
       }
       if (shared == null) {
-        shared = new Shared(Store.open(key, settings, wrap));
+        shared = new Shared(Store.open(key, settings, wrap, migrator));
         OPEN.put(key, shared);
       }
       shared.users++;

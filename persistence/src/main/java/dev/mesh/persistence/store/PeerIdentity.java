@@ -86,7 +86,8 @@ public final class PeerIdentity {
     return meta(store, key);
   }
 
-  private static Optional<byte[]> meta(StoreReader store, String key) {
+  /** Returns a value as {@link #meta(String)} does, from any reader of a store. */
+  public static Optional<byte[]> meta(StoreReader store, String key) {
     byte[] recordKey = recordKey(key);
     return Optional.ofNullable(store.get(Keyspace.META, recordKey))
         .map(

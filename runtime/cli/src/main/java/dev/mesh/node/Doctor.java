@@ -11,6 +11,7 @@ import dev.mesh.security.Exposure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -25,7 +26,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -43,6 +46,11 @@ public final class Doctor {
   private static final int SYNCS = 5;
   private static final double SLOW_SYNC_MILLIS = 50;
   private static final long SEED_WAIT_MILLIS = 2000;
+  private static final int CONNECT_MILLIS = 1000;
+
+  /** The most peers that {@link #findOtherReleases} asks. */
+  private static final int MAX_ASKED = 8;
+
   private static final int MIB = 1 << 20;
 
   /** The earliest plausible time. A machine without a clock battery may start in 1970. */
@@ -245,10 +253,50 @@ public final class Doctor {
       return List.of();
     }
     boolean usesOwnPort = isNew && canListen(bindHost, config.getInt(PORT));
+    return askOutsideCluster(
+            usesOwnPort ? config.getInt(PORT) : 0, otherSeeds(), SeedChecks::runOrReportSilence)
+        .stream()
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  /**
+   * Returns those seeds and {@code contacts} that run another protocol version. Asks at most
+   * {@value #MAX_ASKED}, and ignores peers that do not answer.
+   */
+  List<String> findOtherReleases(List<String> contacts) {
+    List<String> running =
+        Stream.concat(otherSeeds().stream(), contacts.stream())
+            .distinct()
+            .filter(address -> !address.equals(ownAddress()))
+            .limit(MAX_ASKED)
+            .filter(Doctor::isListening)
+            .toList();
+    if (running.isEmpty()) {
+      return List.of();
+    }
+    List<Boolean> answers = askOutsideCluster(0, running, SeedChecks::isOtherRelease);
+    return IntStream.range(0, running.size()).filter(answers::get).mapToObj(running::get).toList();
+  }
+
+  private static boolean isListening(String address) {
+    int colon = address.lastIndexOf(':');
+    int port = Integer.parseInt(address.substring(colon + 1));
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(address.substring(0, colon), port), CONNECT_MILLIS);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Asks peers at once, from a temporary actor system on {@code port}. */
+  private <T> List<T> askOutsideCluster(
+      int port, List<String> peers, Function<SeedChecks, CompletionStage<T>> question) {
     Map<String, Object> outsideCluster =
         Map.of(
             PORT,
-            usesOwnPort ? config.getInt(PORT) : 0,
+            port,
             "pekko.remote.artery.bind.port",
             "",
             "pekko.actor.provider",
@@ -263,11 +311,9 @@ public final class Doctor {
             MeshNode.SYSTEM,
             ConfigFactory.parseMap(outsideCluster).withFallback(config));
     try {
-      List<CompletionStage<List<Check>>> answers =
-          otherSeeds().stream()
-              .map(seed -> new SeedChecks(system, seed).runOrReportSilence())
-              .toList();
-      return answers.stream().flatMap(it -> it.toCompletableFuture().join().stream()).toList();
+      List<CompletionStage<T>> answers =
+          peers.stream().map(peer -> question.apply(new SeedChecks(system, peer))).toList();
+      return answers.stream().map(it -> it.toCompletableFuture().join()).toList();
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().join();

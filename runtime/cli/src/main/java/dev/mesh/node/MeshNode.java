@@ -14,6 +14,7 @@ import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.OpenStores;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreExtension;
@@ -144,7 +145,11 @@ public final class MeshNode implements AutoCloseable {
       Exposure.check(config);
       NodeSettings nodeSettings = NodeSettings.of(config);
       HttpSettings httpSettings = HttpSettings.of(config);
-      OpenStores.Lease store = OpenStores.acquire(settings.dataDir(), StoreSettings.of(config));
+      OpenStores.Lease store =
+          OpenStores.acquire(
+              settings.dataDir(),
+              StoreSettings.of(config),
+              new ReleaseCheck(Migrator.installed(), given));
       MeshNode node =
           new MeshNode(
               config,

@@ -6,6 +6,7 @@ import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.peer.InspectionActor.Probe;
 import dev.mesh.peer.InspectionActor.Probed;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.protocols.discovery.Hello;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -42,13 +43,26 @@ record SeedChecks(ActorSystem<?> system, String seed) {
             silence -> List.of(Check.of("seed", false, seed + " does not answer", remedy)));
   }
 
-  private CompletionStage<List<Check>> ask() {
-    long sentMillis = System.currentTimeMillis();
+  /** Returns whether the seed answers as a peer of this mesh with another protocol version. */
+  CompletionStage<Boolean> isOtherRelease() {
+    String meshName = system.settings().config().getString("mesh.name");
+    return probe()
+        .exceptionallyCompose(silence -> probe())
+        .thenApply(
+            it -> it.meshName().equals(meshName) && it.protocolVersion() != Hello.PROTOCOL_VERSION)
+        .exceptionally(silence -> false);
+  }
+
+  private CompletionStage<Probed> probe() {
     ActorRef<Probe> forwarder =
         system.systemActorOf(
             Behaviors.receiveMessage(this::forward), "probe-" + UUID.randomUUID(), Props.empty());
-    return OpenCalls.get(system)
-        .<Probe, Probed>ask(forwarder, Probe::new, TIMEOUT)
+    return OpenCalls.get(system).<Probe, Probed>ask(forwarder, Probe::new, TIMEOUT);
+  }
+
+  private CompletionStage<List<Check>> ask() {
+    long sentMillis = System.currentTimeMillis();
+    return probe()
         .thenApply(
             answer ->
                 List.of(
@@ -85,6 +99,12 @@ record SeedChecks(ActorSystem<?> system, String seed) {
           false,
           "%s belongs to the mesh '%s'".formatted(seed, theirs.meshName()),
           "correct --seeds or mesh.name");
+    } else if (theirs.protocolVersion() != Hello.PROTOCOL_VERSION) {
+      return Check.of(
+          "seed",
+          false,
+          seed + " runs a release with another protocol version",
+          "stop all peers of the mesh, then start all with the newer release");
     } else if (theirs.isFounded()) {
       return new Check("expect", seed + " has a mesh already", Optional.empty());
     }

@@ -2,6 +2,7 @@ package dev.mesh.peer;
 
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.persistence.serialization.WireMessage;
+import dev.mesh.protocols.discovery.Hello;
 import dev.mesh.task.RunningHandler;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -22,8 +23,10 @@ public final class InspectionActor {
    *
    * @param isFounded whether the peer's mesh exists already, so that {@code expect} no longer
    *     matters
+   * @param protocolVersion 0 from a release that does not say its version
    */
-  public record Probed(String meshName, int expect, boolean isFounded, long nowMillis)
+  public record Probed(
+      String meshName, int expect, boolean isFounded, long nowMillis, int protocolVersion)
       implements WireMessage.ToAnyMesh {}
 
   record GetHandler(String task, ActorRef<HandlerState> replyTo) implements Command, WireMessage {}
@@ -42,7 +45,8 @@ public final class InspectionActor {
                         own.meshName(),
                         own.expect(),
                         peer.state().directory().isFounded(),
-                        System.currentTimeMillis()));
+                        System.currentTimeMillis(),
+                        Hello.PROTOCOL_VERSION));
           } else if (command instanceof GetHandler it) {
             it.replyTo().tell(new HandlerState(handlerOfTask.apply(it.task())));
           }

@@ -4,6 +4,7 @@ import dev.mesh.persistence.raftlog.HeldReplicas;
 import dev.mesh.persistence.store.Batch;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
@@ -142,7 +143,13 @@ public final class PeerMetadata {
   }
 
   List<Contact> contacts() {
-    return lines(CONTACTS).orElse(List.of()).stream()
+    return contactsIn(store);
+  }
+
+  /** Returns the other peers that the owner of a store has known. */
+  public static List<Contact> contactsIn(StoreReader store) {
+    return PeerIdentity.meta(store, CONTACTS).stream()
+        .flatMap(bytes -> text(bytes).lines())
         .map(line -> line.split(" "))
         .map(part -> new Contact(new PeerId(part[0]), Long.parseLong(part[1]), part[2]))
         .toList();
