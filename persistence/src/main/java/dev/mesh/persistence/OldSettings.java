@@ -69,6 +69,7 @@ public final class OldSettings {
   /** Guards and limits that have no new key, each with the advice for its user. */
   private static final Map<String, String> STILL_READ =
       Map.ofEntries(
+          Map.entry("http.token", "use mesh.security.keys, and tokens from 'mesh token add'"),
           Map.entry("http.max-wait", USE_FIXED_LIMIT),
           Map.entry("http.batch-tasks", USE_FIXED_LIMIT),
           Map.entry("http.batch-bytes", USE_FIXED_LIMIT),

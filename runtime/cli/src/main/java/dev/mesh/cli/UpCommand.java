@@ -28,8 +28,8 @@ class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Config settings = MeshNode.configuration(overrides());
     try {
+      Config settings = MeshNode.configuration(overrides());
       Doctor doctor = new Doctor(settings);
       doctor.logMachine();
       MeshNode node = MeshNode.start(settings, doctor::logSeeds);

@@ -14,6 +14,7 @@ import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.OpenStores;
 import dev.mesh.persistence.store.StoreException;
@@ -116,11 +117,12 @@ public final class MeshNode implements AutoCloseable {
    */
   public static Config configuration(Config overrides) {
     return MutualTls.applyTo(
-        overrides
-            .withFallback(ConfigFactory.defaultOverrides())
-            .withFallback(ConfigFactory.parseResources("mesh-node.conf"))
-            .withFallback(ConfigFactory.defaultReference())
-            .resolve());
+        OldSettings.translate(
+            overrides
+                .withFallback(ConfigFactory.defaultOverrides())
+                .withFallback(ConfigFactory.parseResources("mesh-node.conf"))
+                .withFallback(ConfigFactory.defaultReference())
+                .resolve()));
   }
 
   /**

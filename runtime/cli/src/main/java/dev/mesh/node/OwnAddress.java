@@ -3,6 +3,7 @@ package dev.mesh.node;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.security.Exposure;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -53,8 +54,7 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
     Map<String, Object> values = new LinkedHashMap<>(Map.of(HOSTNAME, own.hostname()));
     own.bind()
         .ifPresent(bind -> values.put("pekko.remote.artery.bind.hostname", bind.getHostAddress()));
-    return ConfigFactory.parseMap(values, "the address derived from the seeds")
-        .withFallback(config);
+    return ConfigFactory.parseMap(values, Exposure.DERIVED_ADDRESS).withFallback(config);
   }
 
   static OwnAddress of(List<String> seeds, Network network) {

@@ -2,6 +2,7 @@ package dev.mesh.security;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.mesh.persistence.OldSettings;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
@@ -9,10 +10,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a peer without TLS keys listens only on loopback addresses. The option {@code
- * --insecure} turns this check off.
+ * --insecure} turns this check off. A configuration with the deprecated {@link SharedToken} follows
+ * the rules that came with that setting.
  */
 public final class Exposure {
   private static final String INSECURE = "mesh.security.insecure";
+
+  private static final String HOSTNAME = "pekko.remote.artery.canonical.hostname";
+
+  /** The origin of an address that the operator has not named. */
+  public static final String DERIVED_ADDRESS = "the address derived from the seeds";
 
   private Exposure() {}
 
@@ -24,6 +31,7 @@ public final class Exposure {
   public static void check(Config config) {
     boolean hasKeys = !config.getString(PeerKeys.SETTING).isEmpty();
     boolean isInsecure = config.getBoolean(INSECURE);
+    boolean hasSharedToken = SharedToken.of(config).isPresent();
     if (hasKeys && isInsecure) {
       throw new ConfigException.Generic(
           "--secure (%s) and --insecure (%s) exclude each other; choose one"
@@ -36,12 +44,33 @@ public final class Exposure {
     }
     if (!hasKeys && !isInsecure) {
       String bound = config.getString("pekko.remote.artery.bind.hostname");
-      requireLoopback(
-          bound.isEmpty() ? config.getString("pekko.remote.artery.canonical.hostname") : bound);
-      requireLoopback(config.getString("mesh.http.host"));
+      checkPeerAddress(config, bound.isEmpty() ? config.getString(HOSTNAME) : bound);
+      if (!hasSharedToken) {
+        requireLoopback(config.getString("mesh.http.host"));
+      }
       Optional.of(config.getString("mesh.replication.link-host"))
           .filter(host -> !host.isEmpty())
           .ifPresent(Exposure::requireLoopback);
+    }
+  }
+
+  /**
+   * Files with the key of the {@link SharedToken} were written when peers always trusted their
+   * network. So an address that such a file names counts as the operator's consent.
+   */
+  private static void checkPeerAddress(Config config, String host) {
+    boolean hasConsent =
+        config.hasPath(SharedToken.SETTING)
+            && !OldSettings.isSetByUser(config, INSECURE)
+            && !config.getValue(HOSTNAME).origin().description().equals(DERIVED_ADDRESS);
+    if (!hasConsent) {
+      requireLoopback(host);
+    } else if (!isLoopback(host)) {
+      LoggerFactory.getLogger(Exposure.class)
+          .warn(
+              "Everybody who reaches this peer at '{}' can act as a peer, because {} protects only HTTP; run 'mesh keys init' and start the peer with --secure",
+              host,
+              SharedToken.SETTING);
     }
   }
 

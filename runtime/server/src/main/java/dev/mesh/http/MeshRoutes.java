@@ -63,7 +63,9 @@ final class MeshRoutes extends AllDirectives {
     this.system = system;
     this.bodies = new BodyReader(settings.maxBody(), system);
     this.tokens = new Tokens(mesh);
-    this.access = new AccessControl(settings.host(), settings.keys().map(keys -> tokens));
+    this.access =
+        new AccessControl(
+            settings.host(), settings.keys().map(keys -> tokens), settings.sharedToken());
     this.status = new StatusRoutes(mesh);
     this.metrics = new MetricRoutes(mesh, system);
   }
@@ -83,7 +85,9 @@ final class MeshRoutes extends AllDirectives {
         sealed(
             concat(
                 new PageRoutes().route(),
-                path(PathMatchers.segment("v1").slash("ready"), status::ready),
+                path(
+                    PathMatchers.segment("v1").slash("ready"),
+                    () -> access.anonymous(status.ready())),
                 // After a token was looked up, these routes run in another task of the dispatcher.
                 access.identified(withoutErrors(forCallers)))));
   }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.LineSplitter;
+import dev.mesh.http.json.ExtraFields;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.persistence.Errors;
 import dev.mesh.protocols.Bytes;
@@ -64,8 +65,8 @@ final class TaskLines {
                   () ->
                       new Problem(
                           413, "too-large", "the line is longer than mesh.http.max-body allows"));
-      Task task = Errors.contain(() -> TaskJson.parse(json.toArray()));
-      return new Line(line.number(), json.length(), Optional.of(task), null);
+      ExtraFields.Submission sent = Errors.contain(() -> ExtraFields.parse(json.toArray()));
+      return new Line(line.number(), json.length(), Optional.of(sent), null);
     } catch (RuntimeException e) {
       return new Line(line.number(), 0, Optional.empty(), Problem.of(e));
     }
@@ -90,7 +91,7 @@ final class TaskLines {
   private static ObjectNode answer(Line line, Tasks.Outcome outcome) {
     return outcome
         .submitted()
-        .map(submitted -> TaskJson.brief(submitted.view()))
+        .map(submitted -> line.sent().orElseThrow().warnIn(TaskJson.brief(submitted.view())))
         .orElseGet(() -> refusal(line, Problem.of(outcome.refusal().orElseThrow())));
   }
 
@@ -105,5 +106,10 @@ final class TaskLines {
    *
    * @param problem why the line has no task; null if the line is a valid task
    */
-  private record Line(long number, int size, Optional<Task> task, Problem problem) {}
+  private record Line(
+      long number, int size, Optional<ExtraFields.Submission> sent, Problem problem) {
+    Optional<Task> task() {
+      return sent.map(ExtraFields.Submission::task);
+    }
+  }
 }

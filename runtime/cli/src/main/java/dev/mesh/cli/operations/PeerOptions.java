@@ -132,6 +132,9 @@ public final class PeerOptions {
     put(options, "mesh.zone", checkZone());
     put(options, "mesh.capabilities", capabilities);
     put(options, "mesh.tasks.exec.allow", programs == null ? null : List.of(programs.split(",")));
+    if (programs != null) {
+      options.put("mesh.work.allow-exec", null); // the option also overrides the deprecated key
+    }
     put(options, PeerKeys.SETTING, checkKeys());
     put(options, "mesh.security.insecure", insecure ? true : null);
     return ConfigFactory.parseMap(options, "options of mesh up")

@@ -2,6 +2,7 @@ package dev.mesh.http.access;
 
 import dev.mesh.http.api.Problem;
 import dev.mesh.security.Exposure;
+import dev.mesh.security.SharedToken;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,8 @@ import org.apache.pekko.util.ByteString;
  * <p>With security on, a request needs a bearer token or a peer's certificate. With security off,
  * every program that reaches the port is trusted, but web pages from other origins are not. The
  * header {@code Origin} identifies such a page. On loopback, the header {@code Host} identifies a
- * page that uses DNS rebinding.
+ * page that uses DNS rebinding. With the deprecated {@link SharedToken}, a request needs that
+ * token.
  */
 public final class AccessControl extends AllDirectives {
   private static final Set<String> LOCAL_HOSTS = Set.of("localhost", "127.0.0.1", "::1");
@@ -36,15 +38,17 @@ public final class AccessControl extends AllDirectives {
   private final String ownHost;
   private final boolean isLoopback;
   private final Optional<Tokens> tokens;
+  private final Optional<SharedToken> sharedToken;
 
   /**
    * @param ownHost the interface that the server listens on
    * @param tokens the mesh's bearer tokens; empty if security is off
    */
-  public AccessControl(String ownHost, Optional<Tokens> tokens) {
+  public AccessControl(String ownHost, Optional<Tokens> tokens, Optional<SharedToken> sharedToken) {
     this.ownHost = ownHost;
     this.isLoopback = Exposure.isLoopback(ownHost);
     this.tokens = tokens;
+    this.sharedToken = sharedToken;
   }
 
   /** Passes only the requests of known callers on to {@code inner}. */
@@ -52,10 +56,35 @@ public final class AccessControl extends AllDirectives {
     return extractRequest(
         request -> {
           checkOrigin(request);
+          checkSharedToken(request);
           return tokens.isEmpty()
               ? as(Caller.TRUSTED, inner)
               : authenticated(() -> identify(request, tokens.get()), inner);
         });
+  }
+
+  /** Passes all requests on to {@code inner}, unless the peer has a {@link SharedToken}. */
+  public Route anonymous(Route inner) {
+    return extractRequest(
+        request -> {
+          checkSharedToken(request);
+          return inner;
+        });
+  }
+
+  private void checkSharedToken(HttpRequest request) {
+    if (sharedToken.isPresent() && bearer(request).filter(sharedToken.get()::matches).isEmpty()) {
+      throw unauthorized(
+          "this peer needs the token of its setting mesh.http.token; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)");
+    }
+  }
+
+  private static Optional<String> bearer(HttpRequest request) {
+    return request
+        .getHeader("Authorization")
+        .map(HttpHeader::value)
+        .filter(sent -> sent.regionMatches(true, 0, BEARER, 0, BEARER.length()))
+        .map(sent -> sent.substring(BEARER.length()));
   }
 
   private Route authenticated(Supplier<CompletionStage<Caller>> identity, Route inner) {
@@ -110,7 +139,8 @@ public final class AccessControl extends AllDirectives {
 
   private void checkOrigin(HttpRequest request) {
     String host = request.getUri().getHost().address();
-    if (tokens.isEmpty() && isLoopback && !LOCAL_HOSTS.contains(host) && !host.equals(ownHost)) {
+    boolean needsNoToken = tokens.isEmpty() && sharedToken.isEmpty();
+    if (needsNoToken && isLoopback && !LOCAL_HOSTS.contains(host) && !host.equals(ownHost)) {
       throw Problem.forbidden("the host '%s' is not this machine; use 127.0.0.1".formatted(host));
     }
     Optional<String> origin = request.getHeader("Origin").map(HttpHeader::value);
@@ -130,10 +160,10 @@ public final class AccessControl extends AllDirectives {
 
   /** Returns the caller. If a request has a token and a certificate, the token takes precedence. */
   private static CompletionStage<Caller> identify(HttpRequest request, Tokens tokens) {
-    String sent = request.getHeader("Authorization").map(HttpHeader::value).orElse("");
-    if (sent.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+    Optional<String> sent = bearer(request);
+    if (sent.isPresent()) {
       return tokens
-          .find(sent.substring(BEARER.length()))
+          .find(sent.get())
           .thenApply(
               found ->
                   found.orElseThrow(
