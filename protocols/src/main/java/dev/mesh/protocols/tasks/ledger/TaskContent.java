@@ -52,7 +52,7 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     if (!spec.after().isEmpty()) {
       sum.update(spec.after().toBytes().buffer());
     }
-    spec.limit().ifPresent(limit -> sum.update(Bytes.utf8(limit.toString()).buffer()));
+    spec.limit().ifPresent(limit -> sum.update(Bytes.utf8(digestText(limit)).buffer()));
     spec.group().ifPresent(group -> sum.update(Bytes.utf8(group).buffer()));
     return sum.getValue();
   }
@@ -67,6 +67,12 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     return isPayloadUnknown()
         ? readKind().equals(submitted.readKind())
         : digest == submitted.digest;
+  }
+
+  /** Returns the text that stands for a limit in digests. Digests are stored: do not change it. */
+  private static String digestText(Limit limit) {
+    String start = "Limit[key=" + limit.key() + ", max=" + limit.max();
+    return start + ", perMillis=" + limit.perMillis() + "]";
   }
 
   public TaskSpec readSpec() {

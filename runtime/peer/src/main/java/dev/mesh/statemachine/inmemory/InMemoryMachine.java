@@ -6,8 +6,10 @@ import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotWriter;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.statemachine.ReplicatedMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -99,12 +101,23 @@ public final class InMemoryMachine implements StateMachine {
     broken = true; // until the whole entry is applied: half an entry must never be stored
     List<Bytes> answers = new ArrayList<>(commands.size());
     for (Bytes command : commands) {
-      answers.add(Errors.contain(() -> machine.apply(command)));
+      answers.add(applyOne(command));
       appliedBytes += command.length();
     }
     broken = false;
     appliedIndex = index;
     return answers;
+  }
+
+  /** An exception is the only way for a machine to say that it does not know a command. */
+  private Bytes applyOne(Bytes command) {
+    try {
+      return Errors.contain(() -> machine.apply(command));
+    } catch (MalformedException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      throw new UnreadableCommandException("the machine has thrown " + e, e);
+    }
   }
 
   @Override
@@ -147,7 +160,7 @@ public final class InMemoryMachine implements StateMachine {
    */
   @Override
   public void requestSnapshot(boolean isUrgent) {
-    boolean isWorthIt = isUrgent || appliedBytes >= stateBytes;
+    boolean isWorthIt = !broken && (isUrgent || appliedBytes >= stateBytes);
     if (!isWorthIt || appliedIndex == saver.storedIndex() || !saver.canSave(appliedIndex)) {
       return;
     }

@@ -10,6 +10,7 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.UnreadableCommandException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -263,6 +264,14 @@ class InMemoryMachineTest {
     assertThrows(IllegalStateException.class, () -> machine.apply(1, List.of(Bytes.utf8("a"))));
     assertThrows(IllegalStateException.class, () -> machine.advance(1));
     assertEquals(0, machine.appliedIndex());
+  }
+
+  @Test
+  void reportsAnExceptionAsACommandThatItCannotRead() {
+    List<Bytes> entry = List.of(Counters.POISON);
+    assertEquals(
+        "the machine has thrown java.lang.IllegalStateException: poisoned",
+        assertThrows(UnreadableCommandException.class, () -> machine.apply(1, entry)).getMessage());
   }
 
   @Test
