@@ -11,6 +11,7 @@ import dev.mesh.cli.coordination.LocksCommand;
 import dev.mesh.cli.coordination.ProposeCommand;
 import dev.mesh.cli.coordination.VoteCommand;
 import dev.mesh.cli.demo.DemoCommand;
+import dev.mesh.cli.migrate.MigrateCommand;
 import dev.mesh.cli.operations.BackupCommand;
 import dev.mesh.cli.operations.DoctorCommand;
 import dev.mesh.cli.operations.RestoreCommand;
@@ -94,6 +95,7 @@ public final class Main implements Runnable {
           DoctorCommand.class,
           BackupCommand.class,
           RestoreCommand.class,
+          MigrateCommand.class,
           KeysCommand.class,
           TokenCommand.class,
           McpCommand.class,
