@@ -1,5 +1,6 @@
 package dev.mesh.persistence.replicated;
 
+import dev.mesh.protocols.Backoff;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.replicated.EventPages.Event;
@@ -31,35 +32,35 @@ final class EventStreams {
    *
    * @param after the last position delivered
    * @param to the last position to deliver
-   * @param pause the pause before the next page
+   * @param pauses the number of pauses in a row, with the one before the next page
    */
-  private record Position(long after, long to, Duration pause) {}
+  private record Position(long after, long to, long pauses) {}
 
   private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
 
   private final OpenCalls calls;
-  private final Duration longestPause;
+  private final Backoff backoff;
 
   EventStreams(ActorSystem system, Duration longestPause) {
     this.calls = OpenCalls.get(system);
-    this.longestPause = longestPause;
+    this.backoff = new Backoff(FIRST_PAUSE, longestPause);
   }
 
   /** Returns the existing events up to {@code to}. */
   Source<Event, NotUsed> current(long after, long to, Reader reader) {
     return Source.unfoldAsync(
-            new Position(after, to, Duration.ZERO), at -> step(at, reader, page -> endOf(at, page)))
+            new Position(after, to, 0), at -> step(at, reader, page -> endOf(at, page)))
         .mapConcat(events -> events);
   }
 
   private static Position endOf(Position at, Page page) {
-    return new Position(page.through(), Math.min(at.to(), page.last()), Duration.ZERO);
+    return new Position(page.through(), Math.min(at.to(), page.last()), 0);
   }
 
   /** Returns the existing and all future events up to {@code to}. */
   Source<Event, NotUsed> live(long after, long to, Reader reader) {
     return Source.unfoldAsync(
-            new Position(after, to, Duration.ZERO),
+            new Position(after, to, 0),
             at -> step(at, reader, page -> nextOf(at, page)))
         .mapConcat(events -> events);
   }
@@ -70,17 +71,14 @@ final class EventStreams {
    */
   private Position nextOf(Position at, Page page) {
     long after = Math.max(at.after(), page.through());
-    return new Position(after, at.to(), pause(at, page));
+    return new Position(after, at.to(), pauses(at, page));
   }
 
-  private Duration pause(Position at, Page page) {
+  private static long pauses(Position at, Page page) {
     if (page.through() < page.last()) {
-      return Duration.ZERO;
+      return 0;
     }
-    if (!page.events().isEmpty() || at.pause().isZero()) {
-      return FIRST_PAUSE;
-    }
-    return Durations.min(at.pause().multipliedBy(2), longestPause);
+    return page.events().isEmpty() ? at.pauses() + 1 : 1;
   }
 
   @FunctionalInterface
@@ -104,10 +102,10 @@ final class EventStreams {
   }
 
   private CompletionStage<Page> afterPause(Position at, Reader reader) {
-    return at.pause().isZero()
+    return at.pauses() == 0
         ? reader.read(at.after())
         : calls.after(
-            at.pause(),
+            backoff.after(at.pauses()),
             (why, uncertain) ->
                 new IllegalStateException(why + "; run the query again from the last offset"),
             () -> reader.read(at.after()));

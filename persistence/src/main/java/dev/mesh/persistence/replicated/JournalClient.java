@@ -1,5 +1,6 @@
 package dev.mesh.persistence.replicated;
 
+import dev.mesh.protocols.Backoff;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
@@ -30,8 +31,7 @@ import org.apache.pekko.actor.ActorSystem;
  * Thread-safe.
  */
 final class JournalClient {
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
 
   private final OpenCalls calls;
   private final ReplicatedLogExtension logs;
@@ -128,21 +128,21 @@ final class JournalClient {
 
   private <T> CompletionStage<T> retry(Supplier<CompletionStage<T>> call) {
     long deadlineNanos = System.nanoTime() + settings.retryTimeout().toNanos();
-    return attempt(call, deadlineNanos, FIRST_PAUSE);
+    return attempt(call, deadlineNanos, 1);
   }
 
   private <T> CompletionStage<T> attempt(
-      Supplier<CompletionStage<T>> call, long deadlineNanos, Duration pause) {
+      Supplier<CompletionStage<T>> call, long deadlineNanos, int number) {
     return call.get()
         .exceptionallyCompose(
             failure -> {
+              Duration pause = BACKOFF.after(number);
               if (!isRetryable(failure)
                   || System.nanoTime() + pause.toNanos() - deadlineNanos > 0) {
                 return CompletableFuture.failedStage(failure);
               }
-              Duration next = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
               return calls.after(
-                  pause, (why, uncertain) -> failure, () -> attempt(call, deadlineNanos, next));
+                  pause, (why, uncertain) -> failure, () -> attempt(call, deadlineNanos, number + 1));
             });
   }
 

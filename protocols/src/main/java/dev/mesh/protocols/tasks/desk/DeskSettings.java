@@ -1,5 +1,8 @@
 package dev.mesh.protocols.tasks.desk;
 
+import java.time.Duration;
+import dev.mesh.protocols.Backoff;
+
 /**
  * The limits and time-outs of the ledger.
  *
@@ -19,4 +22,8 @@ public record DeskSettings(
     long maxEndedBytes,
     long minBackoffMillis,
     long maxBackoffMillis,
-    long lostAfterMillis) {}
+    long lostAfterMillis) {
+  Backoff backoff() {
+    return new Backoff(Duration.ofMillis(minBackoffMillis), Duration.ofMillis(maxBackoffMillis));
+  }
+}

@@ -120,8 +120,7 @@ final class Results {
    * half.
    */
   private long backoff(int failures) {
-    long doubled = settings.minBackoffMillis() << Math.min(failures - 1, 20);
-    long pause = Math.min(doubled, settings.maxBackoffMillis());
+    long pause = settings.backoff().after(failures).toMillis();
     return random.between(pause / 2, pause);
   }
 

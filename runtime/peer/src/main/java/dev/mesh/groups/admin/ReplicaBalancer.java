@@ -122,7 +122,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private final BalancerSettings settings;
   private final TimerScheduler<Command> timers;
   private final PresenceTracker presence;
-  private final Backoff backoff;
+  private final GroupPauses pauses;
 
   /** The view of the last round, if that round has found nothing to do. */
   private Optional<View> quietView = Optional.empty();
@@ -149,7 +149,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     this.settings = settings;
     this.timers = timers;
     this.presence = new PresenceTracker(environment.self(), settings.replaceAfter().toMillis());
-    this.backoff = new Backoff(settings.transferPause().toMillis());
+    this.pauses = new GroupPauses(settings.transferPause().toMillis());
     timers.startTimerWithFixedDelay(Tick.REGULAR, settings.interval());
     context.getSelf().tell(Tick.SOON);
   }
@@ -237,7 +237,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
 
   private Behavior<Command> takeSteps(
       Directory directory, Map<GroupId, GroupStatus> statuses, ReplicaPlan plan) {
-    SortedMap<GroupId, ReplicaStep> steps = plan.steps(statuses, backoff.paused(nowMillis()));
+    SortedMap<GroupId, ReplicaStep> steps = plan.steps(statuses, pauses.paused(nowMillis()));
     if (steps.isEmpty() && isQuiet(directory, statuses)) {
       quietView = Optional.of(view(directory));
       ticksSinceQuietRound = 0;
@@ -260,7 +260,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
             .allMatch(
                 status ->
                     status.configuration().committed() && status.members().learners().isEmpty())
-        && backoff.paused(nowMillis()).isEmpty();
+        && pauses.paused(nowMillis()).isEmpty();
   }
 
   /**
@@ -271,7 +271,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private boolean mustWait(ReplicaStep step, GroupStatus status, ReplicaPlan plan) {
     return step instanceof ReplicaStep.TransferLeadership
         && plan.targetReplicas(status.group()).contains(status.replica())
-        && !backoff.canTransfer(status.group(), nowMillis());
+        && !pauses.canTransfer(status.group(), nowMillis());
   }
 
   /** Returns the committed membership changes that are not yet in the directory. */
@@ -339,14 +339,14 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private Behavior<Command> onStepDone(StepDone done) {
     GroupId group = done.group();
     if (done.failure() != null) {
-      backoff.onFailure(group, nowMillis());
+      pauses.onFailure(group, nowMillis());
       LOG.warn("{}: {} failed: {}", group, done.step(), reason(done.failure()));
     } else {
       changed = true;
-      backoff.onSuccess(group);
+      pauses.onSuccess(group);
       if (done.step() instanceof ReplicaStep.TransferLeadership) {
         LOG.debug("{}: {} is done", group, done.step());
-        backoff.onTransfer(group, nowMillis());
+        pauses.onTransfer(group, nowMillis());
       } else {
         LOG.info("{}: {} is done", group, done.step());
       }

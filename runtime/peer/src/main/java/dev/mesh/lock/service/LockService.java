@@ -1,5 +1,6 @@
 package dev.mesh.lock.service;
 
+import dev.mesh.protocols.Backoff;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.LockException.Code;
 import dev.mesh.lock.LockFactory;
@@ -52,8 +53,7 @@ public final class LockService implements Locks {
   private static final int MAX_OWNER = 200;
   private static final int MAX_SESSION = 36; // a UUID
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   /**
    * How long this peer tries to renew the session of an external program. After that, the program
@@ -199,21 +199,20 @@ public final class LockService implements Locks {
     long deadlineNanos = System.nanoTime() + retryTimeout.toNanos();
     BooleanSupplier isOver =
         () -> isObsolete.getAsBoolean() || System.nanoTime() - deadlineNanos > 0;
-    repeat(command, isOver, FIRST_PAUSE)
+    repeat(command, isOver, 1)
         .whenComplete((answer, failure) -> call.settle(answer, Failures.unwrap(failure)));
     return call;
   }
 
   private CompletionStage<LockAnswer> repeat(
-      LockCommand command, BooleanSupplier isOver, Duration pause) {
-    Duration next = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
+      LockCommand command, BooleanSupplier isOver, int attempt) {
     return group
         .propose(command.toBytes())
         .thenApply(LockAnswer::fromBytes)
         .exceptionallyCompose(
             failure ->
                 Failures.unwrap(failure) instanceof ReplicatedLogException && !isOver.getAsBoolean()
-                    ? after(pause, () -> repeat(command, isOver, next))
+                    ? after(BACKOFF.after(attempt), () -> repeat(command, isOver, attempt + 1))
                     : CompletableFuture.failedStage(unavailable(failure)));
   }
 

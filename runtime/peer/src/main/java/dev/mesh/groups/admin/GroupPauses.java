@@ -1,5 +1,7 @@
 package dev.mesh.groups.admin;
 
+import java.time.Duration;
+import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.GroupId;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -8,14 +10,13 @@ import java.util.Set;
 
 /**
  * Limits how often the {@link ReplicaBalancer} acts on a group. After a failed step, the balancer
- * leaves the group alone for a second; each further failure doubles the pause, up to {@value
- * #MAX_DOUBLINGS} times. After a leadership transfer, the next transfer is delayed, because every
+ * leaves the group alone for a second; each further failure doubles the pause, up to about a
+ * minute. After a leadership transfer, the next transfer is delayed, because every
  * transfer interrupts the group for a moment. Times are milliseconds of the caller's monotonic
  * clock. Not thread-safe.
  */
-final class Backoff {
-  private static final long FIRST_MILLIS = 1000;
-  private static final int MAX_DOUBLINGS = 6;
+final class GroupPauses {
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(64));
 
   private record Pause(int failures, long untilMillis) {}
 
@@ -23,16 +24,16 @@ final class Backoff {
   private final Map<GroupId, Pause> afterFailure = new HashMap<>();
   private final Map<GroupId, Long> nextTransferMillis = new HashMap<>();
 
-  Backoff(long transferPauseMillis) {
+  GroupPauses(long transferPauseMillis) {
     this.transferPauseMillis = transferPauseMillis;
   }
 
   void onFailure(GroupId group, long nowMillis) {
     Pause before = afterFailure.get(group);
-    int failures = before == null ? 0 : before.failures();
+    int failures = before == null ? 1 : before.failures() + 1;
     afterFailure.put(
         group,
-        new Pause(Math.min(failures + 1, MAX_DOUBLINGS), nowMillis + (FIRST_MILLIS << failures)));
+        new Pause(failures, nowMillis + BACKOFF.after(failures).toMillis()));
   }
 
   void onSuccess(GroupId group) {
