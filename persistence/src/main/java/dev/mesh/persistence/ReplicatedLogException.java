@@ -1,7 +1,9 @@
 package dev.mesh.persistence;
 
+import dev.mesh.protocols.MeshException;
+
 /** A call to a replicated group failed. The message says what is wrong and what to do. */
-public class ReplicatedLogException extends RuntimeException {
+public class ReplicatedLogException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   /** The kind of failure. The kinds differ in what the caller can do next. */
@@ -25,5 +27,15 @@ public class ReplicatedLogException extends RuntimeException {
 
   public Reason reason() {
     return reason;
+  }
+
+  @Override
+  public boolean outcomeKnown() {
+    return reason != Reason.OUTCOME_UNKNOWN;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return reason != Reason.TOO_LARGE;
   }
 }

@@ -1,10 +1,9 @@
 package dev.mesh.persistence.replicated;
 
-import dev.mesh.protocols.Backoff;
-import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.replicated.EventPages.Event;
 import dev.mesh.persistence.replicated.EventPages.Page;
+import dev.mesh.protocols.Backoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -60,8 +59,7 @@ final class EventStreams {
   /** Returns the existing and all future events up to {@code to}. */
   Source<Event, NotUsed> live(long after, long to, Reader reader) {
     return Source.unfoldAsync(
-            new Position(after, to, 0),
-            at -> step(at, reader, page -> nextOf(at, page)))
+            new Position(after, to, 0), at -> step(at, reader, page -> nextOf(at, page)))
         .mapConcat(events -> events);
   }
 

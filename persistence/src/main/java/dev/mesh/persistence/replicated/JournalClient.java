@@ -1,7 +1,5 @@
 package dev.mesh.persistence.replicated;
 
-import dev.mesh.protocols.Backoff;
-import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
@@ -14,6 +12,7 @@ import dev.mesh.persistence.machine.journal.JournalAnswer;
 import dev.mesh.persistence.machine.journal.JournalAnswer.Status;
 import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.persistence.machine.journal.JournalQuery;
+import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.time.Duration;
@@ -142,7 +141,9 @@ final class JournalClient {
                 return CompletableFuture.failedStage(failure);
               }
               return calls.after(
-                  pause, (why, uncertain) -> failure, () -> attempt(call, deadlineNanos, number + 1));
+                  pause,
+                  (why, uncertain) -> failure,
+                  () -> attempt(call, deadlineNanos, number + 1));
             });
   }
 

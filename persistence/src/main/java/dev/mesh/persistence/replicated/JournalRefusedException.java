@@ -2,12 +2,13 @@ package dev.mesh.persistence.replicated;
 
 import dev.mesh.persistence.machine.journal.JournalAnswer;
 import dev.mesh.persistence.machine.journal.JournalCommand;
+import dev.mesh.protocols.MeshException;
 
 /**
  * The group has refused a change, because the writer was fenced or its sequence numbers do not
  * match the stored events. Trying again does not help: the persistent actor must stop and recover.
  */
-public final class JournalRefusedException extends RuntimeException {
+public final class JournalRefusedException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   JournalRefusedException(String message) {
@@ -35,5 +36,15 @@ public final class JournalRefusedException extends RuntimeException {
       case DAMAGED -> "it was damaged on its way";
       case DONE -> throw new IllegalArgumentException("DONE is not a refusal");
     };
+  }
+
+  @Override
+  public boolean outcomeKnown() {
+    return true;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return false;
   }
 }

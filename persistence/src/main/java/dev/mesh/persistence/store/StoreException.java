@@ -1,7 +1,9 @@
 package dev.mesh.persistence.store;
 
+import dev.mesh.protocols.MeshException;
+
 /** A store cannot do what was asked. The message names the folder and says what to do. */
-public class StoreException extends RuntimeException {
+public class StoreException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   public StoreException(String message) {
@@ -10,5 +12,16 @@ public class StoreException extends RuntimeException {
 
   public StoreException(String message, Throwable cause) {
     super(message, cause);
+  }
+
+  /** Returns false, because nobody knows what a failed write has left on the disk. */
+  @Override
+  public boolean outcomeKnown() {
+    return false;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return false;
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.client;
 
+import dev.mesh.protocols.MeshException;
+
 /** A request to the mesh has failed. The message says what is wrong and what to do. */
-public final class ClientException extends RuntimeException {
+public final class ClientException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   /** The kind of failure. The kinds differ in what the caller can do next. */
@@ -19,10 +21,19 @@ public final class ClientException extends RuntimeException {
   }
 
   private final Reason reason;
+  private final boolean outcomeKnown;
+  private final boolean isTemporary;
 
+  /** Creates the exception for a request that has changed nothing. */
   ClientException(Reason reason, String message) {
+    this(reason, message, true, reason == Reason.UNAVAILABLE || reason == Reason.TIMED_OUT);
+  }
+
+  ClientException(Reason reason, String message, boolean outcomeKnown, boolean isTemporary) {
     super(message);
     this.reason = reason;
+    this.outcomeKnown = outcomeKnown;
+    this.isTemporary = isTemporary;
   }
 
   public Reason reason() {
@@ -31,6 +42,21 @@ public final class ClientException extends RuntimeException {
 
   static ClientException interrupted() {
     Thread.currentThread().interrupt();
-    return new ClientException(Reason.FAILED, "interrupted");
+    return unknownOutcome("interrupted");
+  }
+
+  /** Returns the exception for a request that was sent, and has got no usable answer. */
+  static ClientException unknownOutcome(String message) {
+    return new ClientException(Reason.FAILED, message, false, false);
+  }
+
+  @Override
+  public boolean outcomeKnown() {
+    return outcomeKnown;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return isTemporary;
   }
 }

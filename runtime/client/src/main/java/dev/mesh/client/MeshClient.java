@@ -145,8 +145,7 @@ public final class MeshClient {
     String text = send(new Call("POST", path, Duration.ZERO, NDJSON, content));
     List<JsonNode> answers = text.lines().map(MeshClient::json).toList();
     if (answers.size() != lines.size()) {
-      throw new ClientException(
-          Reason.FAILED,
+      throw ClientException.unknownOutcome(
           "the peer sent %d answers to %d lines".formatted(answers.size(), lines.size()));
     }
     return answers;
@@ -223,6 +222,7 @@ public final class MeshClient {
   private <T> HttpResponse<T> send(Call call, BodyHandler<T> handler, Function<T, byte[]> content) {
     long start = System.nanoTime();
     List<Failure> round = new ArrayList<>();
+    boolean outcomeKnown = true; // false once any attempt may have changed something
     while (true) {
       int peer = current.get();
       Failure failure;
@@ -234,17 +234,17 @@ public final class MeshClient {
         }
         JsonNode problem = problem(content.apply(response.body()));
         failure = refusal(peers.get(peer), response, problem);
-        if (!RETRIED_STATUS.contains(response.statusCode())
-            || (!call.repeatable() && !hadNoEffect(problem))) {
-          throw failure.alone();
+        outcomeKnown &= call.isRead() || response.statusCode() < 500 || hadNoEffect(problem);
+        if (!failure.isTemporary() || (!call.repeatable() && !hadNoEffect(problem))) {
+          throw failure.alone(outcomeKnown);
         }
-      } catch (HttpTimeoutException e) {
-        failure = Failure.timeout(peers.get(peer), e);
-        failIfSent(call, e instanceof HttpConnectTimeoutException, failure);
       } catch (IOException e) {
-        failure = Failure.unreachable(peers.get(peer), e);
-        failIfSent(
-            call, e instanceof ConnectException || e instanceof SSLHandshakeException, failure);
+        failure =
+            e instanceof HttpTimeoutException late
+                ? Failure.timeout(peers.get(peer), late)
+                : Failure.unreachable(peers.get(peer), e);
+        failIfSent(call, isUnconnected(e), failure);
+        outcomeKnown &= call.isRead() || isUnconnected(e);
       } catch (InterruptedException e) {
         throw ClientException.interrupted();
       }
@@ -252,7 +252,7 @@ public final class MeshClient {
       round.add(failure);
       if (round.size() == peers.size()) {
         if (!reached || System.nanoTime() - start >= retryTimeout.toNanos()) {
-          throw Failure.together(round);
+          throw Failure.together(round, outcomeKnown);
         }
         round.clear();
         pause();
@@ -278,13 +278,21 @@ public final class MeshClient {
         && problem(body).has("jsonrpc");
   }
 
+  private static boolean isUnconnected(IOException failure) {
+    return failure instanceof HttpConnectTimeoutException
+        || failure instanceof ConnectException
+        || failure instanceof SSLHandshakeException;
+  }
+
   /** Fails if a write must not be repeated and the peer may have received it. */
   private static void failIfSent(Call call, boolean unconnected, Failure failure) {
     if (!call.repeatable() && !unconnected) {
       throw new ClientException(
           Reason.TIMED_OUT,
           "%s: %s; the write may have taken effect: read before you try again"
-              .formatted(failure.peer(), failure.why()));
+              .formatted(failure.peer(), failure.why()),
+          false,
+          true);
     }
   }
 
@@ -330,7 +338,7 @@ public final class MeshClient {
           case 503 -> Reason.UNAVAILABLE;
           default -> Reason.FAILED;
         };
-    return new Failure(peer, reason, message, "");
+    return new Failure(peer, reason, message, "", RETRIED_STATUS.contains(response.statusCode()));
   }
 
   private static byte[] readAll(InputStream body) {
@@ -345,8 +353,8 @@ public final class MeshClient {
     try {
       return MAPPER.readTree(text);
     } catch (JsonProcessingException e) {
-      throw new ClientException(
-          Reason.FAILED, "the answer is not JSON; does --mesh name a peer's HTTP address?");
+      throw ClientException.unknownOutcome(
+          "the answer is not JSON; does --mesh name a peer's HTTP address?");
     }
   }
 
@@ -366,6 +374,10 @@ public final class MeshClient {
       boolean repeatable) {
     Call(String method, String path, Duration maxWait, String type, BodyPublisher body) {
       this(method, path, maxWait, type, body, Map.of(), true);
+    }
+
+    boolean isRead() {
+      return method.equals("GET");
     }
   }
 }

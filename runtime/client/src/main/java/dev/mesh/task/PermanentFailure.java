@@ -1,13 +1,25 @@
 package dev.mesh.task;
 
+import dev.mesh.protocols.MeshException;
+
 /**
  * A failure that a retry cannot fix. If a handler throws this exception, the task fails with the
  * exception's message.
  */
-public final class PermanentFailure extends RuntimeException {
+public final class PermanentFailure extends MeshException {
   private static final long serialVersionUID = 1L;
 
   public PermanentFailure(String message) {
     super(message);
+  }
+
+  @Override
+  public boolean outcomeKnown() {
+    return true;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return false;
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.task;
 
+import dev.mesh.protocols.MeshException;
+
 /** A call on {@link Tasks} has failed. The message says what is wrong and what to do. */
-public class TasksException extends RuntimeException {
+public class TasksException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   /** The kinds of failures. */
@@ -69,7 +71,13 @@ public class TasksException extends RuntimeException {
    * Returns false if the mesh may have carried out the call, or may still do so. It is safe to
    * repeat the call with the same id.
    */
+  @Override
   public boolean outcomeKnown() {
     return outcomeKnown;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return code.isTemporary();
   }
 }

@@ -1,9 +1,12 @@
 package dev.mesh.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.mesh.protocols.MeshException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,6 +19,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MeshClientTest {
   private final AtomicInteger requests = new AtomicInteger();
@@ -43,10 +49,13 @@ class MeshClientTest {
     server.stop(0);
   }
 
-  private void write() {
+  private MeshClient client(Duration retryTimeout) {
     URI peer = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-    new MeshClient(List.of(peer), Credentials.NONE, Duration.ofSeconds(10))
-        .write("PUT", "/v1/memory/default/key", Map.of(), new byte[1]);
+    return new MeshClient(List.of(peer), Credentials.NONE, retryTimeout);
+  }
+
+  private void write() {
+    client(Duration.ofSeconds(10)).write("PUT", "/v1/memory/default/key", Map.of(), new byte[1]);
   }
 
   @Test
@@ -59,7 +68,29 @@ class MeshClientTest {
   @Test
   void doesNotRepeatAWriteThatAStoppingServerInterrupted() {
     firstAnswer = "The server is shutting down.";
-    assertThrows(ClientException.class, this::write);
+    assertFalse(assertThrows(ClientException.class, this::write).outcomeKnown());
     assertEquals(1, requests.get());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, POST, true", "false, POST, false", "false, GET, true"})
+  void saysWhetherAFailedRequestMayHaveTakenEffect(
+      boolean peerKnows, String method, boolean known) {
+    firstAnswer = "{\"error\":\"unavailable\",\"outcomeKnown\":%b}".formatted(peerKnows);
+    MeshClient client = client(Duration.ZERO);
+    Executable request =
+        method.equals("GET") ? () -> client.get("/") : () -> client.post("/", new byte[1]);
+    MeshException failure = assertThrows(MeshException.class, request);
+    assertEquals(known, failure.outcomeKnown());
+    assertTrue(failure.isTemporary());
+  }
+
+  @Test
+  void aWriteThatReachedNoPeerHadNoEffect() {
+    MeshClient client = client(Duration.ZERO);
+    server.stop(0);
+    MeshException failure = assertThrows(MeshException.class, () -> client.post("/", new byte[1]));
+    assertTrue(failure.outcomeKnown());
+    assertTrue(failure.isTemporary());
   }
 }

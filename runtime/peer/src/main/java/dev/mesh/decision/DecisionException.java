@@ -1,7 +1,9 @@
 package dev.mesh.decision;
 
+import dev.mesh.protocols.MeshException;
+
 /** A call on {@link Decisions} has failed. The message says what is wrong and what to do. */
-public final class DecisionException extends RuntimeException {
+public final class DecisionException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   /** The kinds of failures. */
@@ -52,7 +54,13 @@ public final class DecisionException extends RuntimeException {
   }
 
   /** Returns false if the call may still take effect. */
+  @Override
   public boolean outcomeKnown() {
     return outcomeKnown;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return code == Code.TOO_MUCH || code == Code.UNAVAILABLE;
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.lock;
 
+import dev.mesh.protocols.MeshException;
+
 /** A lock could not be taken, or a session does not exist. */
-public final class LockException extends RuntimeException {
+public final class LockException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   /** The kinds of failures. */
@@ -32,5 +34,15 @@ public final class LockException extends RuntimeException {
   public static LockException noSession(String session) {
     return new LockException(
         Code.NO_SESSION, "session '%s' has ended; open another one".formatted(session));
+  }
+
+  @Override
+  public boolean outcomeKnown() {
+    return code != Code.UNAVAILABLE;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return code == Code.HELD || code == Code.TOO_MUCH || code == Code.UNAVAILABLE;
   }
 }

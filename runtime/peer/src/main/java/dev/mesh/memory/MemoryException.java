@@ -3,10 +3,11 @@ package dev.mesh.memory;
 import dev.mesh.lock.LockException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.protocols.MeshException;
 import java.util.concurrent.CompletionException;
 
 /** The failure of a call on {@link Memory}. The message says what is wrong and what to do. */
-public class MemoryException extends RuntimeException {
+public class MemoryException extends MeshException {
   private static final long serialVersionUID = 1L;
 
   /** The kind of failure, which tells a caller how to react. */
@@ -67,6 +68,7 @@ public class MemoryException extends RuntimeException {
   }
 
   /** Returns false if the call may still take effect: read the key before you try again. */
+  @Override
   public boolean outcomeKnown() {
     return outcomeKnown;
   }
@@ -86,5 +88,10 @@ public class MemoryException extends RuntimeException {
       return new MemoryException(Code.UNAVAILABLE, cause.getMessage());
     }
     return cause instanceof RuntimeException known ? known : new CompletionException(cause);
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return code == Code.TOO_MUCH || code == Code.UNAVAILABLE;
   }
 }

@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
 
-import java.time.Duration;
 import dev.mesh.protocols.Backoff;
+import java.time.Duration;
 
 /**
  * The limits and time-outs of the ledger.

@@ -1,8 +1,8 @@
 package dev.mesh.groups.admin;
 
-import java.time.Duration;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.GroupId;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -11,9 +11,9 @@ import java.util.Set;
 /**
  * Limits how often the {@link ReplicaBalancer} acts on a group. After a failed step, the balancer
  * leaves the group alone for a second; each further failure doubles the pause, up to about a
- * minute. After a leadership transfer, the next transfer is delayed, because every
- * transfer interrupts the group for a moment. Times are milliseconds of the caller's monotonic
- * clock. Not thread-safe.
+ * minute. After a leadership transfer, the next transfer is delayed, because every transfer
+ * interrupts the group for a moment. Times are milliseconds of the caller's monotonic clock. Not
+ * thread-safe.
  */
 final class GroupPauses {
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(64));
@@ -31,9 +31,7 @@ final class GroupPauses {
   void onFailure(GroupId group, long nowMillis) {
     Pause before = afterFailure.get(group);
     int failures = before == null ? 1 : before.failures() + 1;
-    afterFailure.put(
-        group,
-        new Pause(failures, nowMillis + BACKOFF.after(failures).toMillis()));
+    afterFailure.put(group, new Pause(failures, nowMillis + BACKOFF.after(failures).toMillis()));
   }
 
   void onSuccess(GroupId group) {

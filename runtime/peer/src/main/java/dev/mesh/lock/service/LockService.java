@@ -1,16 +1,15 @@
 package dev.mesh.lock.service;
 
-import dev.mesh.protocols.Backoff;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.LockException.Code;
 import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.Locks;
 import dev.mesh.lock.SessionClock;
 import dev.mesh.persistence.CheckedConfig;
-import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.locks.Claim;

@@ -66,7 +66,8 @@ public final class GossipHub implements MeshGossip {
     Optional<Attached> there = attached;
     if (there.isEmpty()) {
       return CompletableFuture.failedStage(
-          new GossipException("this peer is not a member of its mesh yet: wait for Mesh.ready()"));
+          GossipException.unavailable(
+              "this peer is not a member of its mesh yet: wait for Mesh.ready()", true));
     }
     return OpenCalls.get(there.get().system())
         .<GossipActor.Command, GossipActor.Written>ask(
@@ -76,9 +77,10 @@ public final class GossipHub implements MeshGossip {
         .handle(
             (written, silence) -> {
               if (silence != null) {
-                throw new GossipException(
+                throw GossipException.unavailable(
                     "it is unknown whether '%s' was published (%s); publish it again"
-                        .formatted(key, silence.getMessage()));
+                        .formatted(key, silence.getMessage()),
+                    false);
               }
               written
                   .refusal()
