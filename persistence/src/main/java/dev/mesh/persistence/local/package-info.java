@@ -3,8 +3,6 @@
  * the peer's own store, for data that is not replicated.
  *
  * <p>Begin with {@code LocalJournal} and {@code LocalSnapshotStore}, which Pekko creates. {@link
- * dev.mesh.persistence.local.EventLog} holds the rules for sequence numbers. {@link
- * dev.mesh.persistence.local.JournalBench} measures the journal for {@code mesh bench journal}.
- * Uses the package {@code store}.
+ * dev.mesh.persistence.local.EventLog} holds the rules for sequence numbers. Uses the package {@code store}.
  */
 package dev.mesh.persistence.local;
