@@ -14,6 +14,8 @@
   </properties>
 
   <dependencies>
+    <!-- One annotation, which tells the API from the internals. Without it, applications' compilers would warn. -->
+    <dependency><groupId>org.apiguardian</groupId><artifactId>apiguardian-api</artifactId></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
 

@@ -12,11 +12,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
+import org.apiguardian.api.API;
 
 /**
  * A Pekko extension that starts the {@link MeshApplication}s of a test in each actor system of a
  * peer.
  */
+@API(status = API.Status.INTERNAL)
 public final class ApplicationStarter extends AbstractExtensionId<ApplicationStarter>
     implements ExtensionIdProvider, Extension {
   private static final String APPLICATIONS = "mesh-testkit.applications";

@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apiguardian.api.API;
 
 /**
  * A JVM that was started by a test. Its output is appended to a log file. It is killed when the
  * test's JVM ends. Thread-safe.
  */
+@API(status = API.Status.INTERNAL)
 public final class ChildJvm implements AutoCloseable {
   private static final List<String> OPTIONS =
       List.of(

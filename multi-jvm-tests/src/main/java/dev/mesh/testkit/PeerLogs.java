@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apiguardian.api.API;
 
 /**
  * The log files of the JVMs that tests start: one folder for each test, in the build's output
  * folder.
  */
+@API(status = API.Status.INTERNAL)
 public final class PeerLogs {
   private static final Path ROOT = Path.of("target", "jvm-logs");
 

@@ -6,11 +6,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.apiguardian.api.API;
 
 /**
  * A real peer: {@code mesh up} in its own JVM, to which tests can send signals. After a restart, it
  * has the same folder and ports. Used by one thread.
  */
+@API(status = API.Status.INTERNAL)
 public final class PeerProcess implements TestPeer, AutoCloseable {
 
   static final String MAIN = "dev.mesh.cli.Main";

@@ -15,6 +15,7 @@ import dev.mesh.cli.client.Ports;
 import dev.mesh.decision.Proposal;
 import dev.mesh.multijvm.support.Programs;
 import dev.mesh.node.MeshNode;
+import dev.mesh.peer.Peer;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
@@ -77,7 +78,7 @@ class BackupIT {
           .atMost(TestPeer.TIMEOUT)
           .until(
               () ->
-                  mesh.state().directory().groups().values().stream()
+                  Peer.get(mesh.system()).state().directory().groups().values().stream()
                       .allMatch(it -> it.members().isVoter(mesh.self())));
       founder.mesh().orElseThrow().leave();
       join(founder.ended());

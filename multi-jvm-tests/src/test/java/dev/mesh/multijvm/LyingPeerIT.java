@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.peer.Peer;
 import dev.mesh.Mesh;
 import dev.mesh.decision.Decisions;
 import dev.mesh.decision.Proposal;
@@ -165,7 +166,7 @@ class LyingPeerIT {
                   Optional.of(Bytes.utf8("true")),
                   join(tasks.await(id, TestPeer.TIMEOUT)).result());
               return peers.stream()
-                  .anyMatch(peer -> peer.state().reputations().getOrDefault(liar, 1.0) < 0.5);
+                  .anyMatch(peer -> Peer.get(peer.system()).state().reputations().getOrDefault(liar, 1.0) < 0.5);
             });
     for (Mesh peer : peers) {
       await()

@@ -223,9 +223,7 @@ class MeshFormsIT {
     }
 
     private void awaitMode(PeerMode mode) {
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertEquals(mode, mesh.state().condition().mode()));
+      await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(mode, mesh.mode()));
     }
 
     private long members() {

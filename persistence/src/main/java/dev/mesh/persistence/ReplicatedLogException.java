@@ -1,8 +1,10 @@
 package dev.mesh.persistence;
 
 import dev.mesh.protocols.MeshException;
+import org.apiguardian.api.API;
 
 /** A call to a replicated group failed. The message says what is wrong and what to do. */
+@API(status = API.Status.STABLE)
 public class ReplicatedLogException extends MeshException {
   private static final long serialVersionUID = 1L;
 

@@ -8,4 +8,7 @@
  * dev.mesh.persistence.Failures} to unwrap and describe exceptions. This package uses none of its
  * subpackages.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence;
+
+import org.apiguardian.api.API;

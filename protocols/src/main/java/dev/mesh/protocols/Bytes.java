@@ -4,11 +4,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
+import org.apiguardian.api.API;
 
 /**
  * An immutable sequence of bytes that can be sliced without copying. An array that was wrapped must
  * not be changed afterwards. Thread-safe under that condition.
  */
+@API(status = API.Status.STABLE)
 public final class Bytes {
   public static final Bytes EMPTY = new Bytes(new byte[0], 0, 0);
 

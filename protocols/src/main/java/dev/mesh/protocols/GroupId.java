@@ -1,10 +1,13 @@
 package dev.mesh.protocols;
 
+import org.apiguardian.api.API;
+
 /**
  * The number of a Raft group. Group 0 holds the mesh's directory.
  *
  * @param value 0 to 65,535
  */
+@API(status = API.Status.STABLE)
 public record GroupId(int value) implements Comparable<GroupId> {
   /** Group 0, which every mesh has. */
   public static final GroupId META = new GroupId(0);

@@ -1,5 +1,7 @@
 package dev.mesh.protocols;
 
+import org.apiguardian.api.API;
+
 /**
  * The base of all exceptions of the mesh's API. The message says what is wrong and what to do.
  *
@@ -13,6 +15,7 @@ package dev.mesh.protocols;
  *
  * <p>A failed stage has this exception as the cause of its {@code CompletionException}.
  */
+@API(status = API.Status.STABLE)
 public abstract class MeshException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,7 @@
 package dev.mesh.protocols;
 
 import java.util.regex.Pattern;
+import org.apiguardian.api.API;
 
 /**
  * The permanent id of a peer. The peer stores it in its data folder at first start and keeps it
@@ -9,6 +10,7 @@ import java.util.regex.Pattern;
  *
  * @param value 1 to 100 characters of {@code [A-Za-z0-9._-]}
  */
+@API(status = API.Status.STABLE)
 public record PeerId(String value) implements Comparable<PeerId> {
   private static final int MAX_LENGTH = 100;
   private static final Pattern SUFFIX = Pattern.compile("-[0-9a-f]{8}$");

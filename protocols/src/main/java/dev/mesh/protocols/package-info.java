@@ -6,4 +6,7 @@
  * reads a clock, draws its own random numbers, starts a thread or does I/O; {@code PurityTest}
  * checks this. Begin with the {@code package-info} of the protocol that you are looking for.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols;
+
+import org.apiguardian.api.API;

@@ -61,7 +61,7 @@ class PurityTest {
       classes()
           .should()
           .onlyDependOnClassesThat()
-          .resideInAnyPackage("dev.mesh.protocols..", "java..");
+          .resideInAnyPackage("dev.mesh.protocols..", "java..", "org.apiguardian.api");
 
   @ArchTest
   static final ArchRule doesNothingImpure = noClasses().should().dependOnClassesThat(IMPURE);

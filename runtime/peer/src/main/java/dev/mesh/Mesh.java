@@ -3,6 +3,7 @@ package dev.mesh;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.Offence;
+import dev.mesh.events.PeerMode;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.lock.Election;
 import dev.mesh.lock.LockFactory;
@@ -88,7 +89,7 @@ public final class Mesh implements Extension, LockFactory {
   private String waitReason() {
     Throwable failure = lifecycle.failed().getNow(null);
     return failure == null
-        ? state().condition().detail()
+        ? peer.state().condition().detail()
         : "it has failed: " + Failures.describe(failure);
   }
 
@@ -100,7 +101,17 @@ public final class Mesh implements Extension, LockFactory {
     return peer.state().self();
   }
 
-  /** Returns a view of this peer: its condition, its groups, and what it knows of other peers. */
+  /** Returns what this peer can do now. {@link #events} reports each change. */
+  public PeerMode mode() {
+    return peer.state().condition().mode();
+  }
+
+  /**
+   * Returns a view of this peer: its condition, its groups, and what it knows of other peers.
+   *
+   * @deprecated The view shows internal types. Use {@link #mode} and {@link #events}.
+   */
+  @Deprecated
   public PeerState state() {
     return peer.state();
   }

@@ -4,4 +4,7 @@
  * {@code events} and {@code statemachine}. {@code dev.mesh.peer} starts the peer, and {@code
  * dev.mesh.node} runs a peer as a process of its own.
  */
+@API(status = API.Status.STABLE)
 package dev.mesh;
+
+import org.apiguardian.api.API;

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import dev.mesh.peer.Peer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -41,7 +42,12 @@ class MismatchedMeshTest {
 
   @Test
   void aPeerWithAnotherNumberOfGroupsFailsAndNamesTheSettingToCorrect() {
-    withMesh("", mesh -> await().atMost(TIMEOUT).until(() -> mesh.state().directory().isFounded()));
+    withMesh(
+        "",
+        mesh ->
+            await()
+                .atMost(TIMEOUT)
+                .until(() -> Peer.get(mesh.system()).state().directory().isFounded()));
     assertFails(
         "mesh.replication.groups = 4",
         "mesh.replication.groups = 4 at this peer, but the mesh was founded with 2; set it to 2");

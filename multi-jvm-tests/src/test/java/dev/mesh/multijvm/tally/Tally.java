@@ -11,6 +11,8 @@ import static org.apache.pekko.http.javadsl.server.PathMatchers.segment;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
+import dev.mesh.peer.Peer;
+import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.Bytes;
@@ -111,7 +113,8 @@ final class Tally {
   }
 
   private String voters() {
-    return mesh.state().directory().groupNamed(tally.name()).flatMap(mesh.state()::group).stream()
+    PeerState state = Peer.get(mesh.system()).state();
+    return state.directory().groupNamed(tally.name()).flatMap(state::group).stream()
         .flatMap(status -> status.members().voters().stream())
         .map(PeerId::value)
         .collect(Collectors.joining(" "));

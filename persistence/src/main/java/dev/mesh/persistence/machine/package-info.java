@@ -19,4 +19,7 @@
  * The package uses {@code persistence.store} and the protocol cores. It knows nothing of Raft
  * hosts, actors or sockets.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.machine;
+
+import org.apiguardian.api.API;

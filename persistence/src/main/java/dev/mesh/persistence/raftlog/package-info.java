@@ -8,4 +8,7 @@
  * checks the logs of a stopped peer. Uses the packages {@code store} and {@code machine}, and the
  * log records of {@code dev.mesh.protocols.raft.log}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.raftlog;
+
+import org.apiguardian.api.API;

@@ -3,11 +3,13 @@ package dev.mesh.persistence.replicated;
 import dev.mesh.persistence.machine.journal.JournalAnswer;
 import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.protocols.MeshException;
+import org.apiguardian.api.API;
 
 /**
  * The group has refused a change, because the writer was fenced or its sequence numbers do not
  * match the stored events. Trying again does not help: the persistent actor must stop and recover.
  */
+@API(status = API.Status.STABLE)
 public final class JournalRefusedException extends MeshException {
   private static final long serialVersionUID = 1L;
 

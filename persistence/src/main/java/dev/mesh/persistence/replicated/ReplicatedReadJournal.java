@@ -25,6 +25,7 @@ import org.apache.pekko.persistence.query.typed.javadsl.CurrentEventsBySliceQuer
 import org.apache.pekko.persistence.query.typed.javadsl.EventsBySliceQuery;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.stream.javadsl.Source;
+import org.apiguardian.api.API;
 import scala.Option;
 
 /**
@@ -43,6 +44,7 @@ import scala.Option;
  * do.
  */
 @SuppressWarnings("deprecation") // keeps the earlier name working
+@API(status = API.Status.STABLE)
 public final class ReplicatedReadJournal
     implements dev.mesh.persistence.replicated.query.ReplicatedReadJournal,
         EventsByPersistenceIdQuery,

@@ -8,6 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.pekko.persistence.query.Offset;
+import org.apiguardian.api.API;
 
 /**
  * The offset of a query by slices: for each group, the commit number of the last event seen. Groups
@@ -17,6 +18,7 @@ import org.apache.pekko.persistence.query.Offset;
  * <p>As text an offset looks like {@code 3:1207,4:88}, which means event 1207 of group 3 and event
  * 88 of group 4. Immutable.
  */
+@API(status = API.Status.STABLE)
 public final class SliceOffset extends Offset {
   /** The offset before the first event. */
   public static final SliceOffset START = new SliceOffset(Collections.emptySortedMap());

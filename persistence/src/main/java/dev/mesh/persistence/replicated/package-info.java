@@ -6,4 +6,7 @@
  * <p>The plugins reach the groups through {@link dev.mesh.persistence.ReplicatedLog}. The package
  * {@code persistence.machine.journal} applies the plugins' commands in each group.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.replicated;
+
+import org.apiguardian.api.API;

@@ -21,4 +21,7 @@
  * pekko.serialization.jackson.migrations}. Messages have no migrations: for any change other than
  * adding a component, define a new record.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.serialization;
+
+import org.apiguardian.api.API;

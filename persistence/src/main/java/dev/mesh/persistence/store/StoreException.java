@@ -1,8 +1,10 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.protocols.MeshException;
+import org.apiguardian.api.API;
 
 /** A store cannot do what was asked. The message names the folder and says what to do. */
+@API(status = API.Status.STABLE)
 public class StoreException extends MeshException {
   private static final long serialVersionUID = 1L;
 

@@ -9,4 +9,7 @@
  * {@link dev.mesh.persistence.store.Migrator} keeps older data formats out of this package. Within
  * this module, the package depends only on {@code dev.mesh.persistence}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.store;
+
+import org.apiguardian.api.API;

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 
 /**
  * A motion with its votes. The outcome is reached as soon as it is certain, and never changes.
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
  * @param decidedAtMillis when the outcome was reached; 0 while the decision is open
  * @param delivery what the mesh has done with an approved decision, as a text for people
  */
+@API(status = API.Status.STABLE)
 public record Decision(
     Motion motion,
     Map<String, Boolean> votes,
@@ -103,12 +105,14 @@ public record Decision(
         : this;
   }
 
+  @API(status = API.Status.INTERNAL)
   public void writeTo(BinaryWriter out) {
     motion.writeTo(out);
     writeVotes(motion, votes, out);
     out.constant(status).i64(decidedAtMillis).optionalText(delivery);
   }
 
+  @API(status = API.Status.INTERNAL)
   public static Decision readFrom(BinaryReader in) {
     Motion motion = Motion.readFrom(in);
     return new Decision(

@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.util.List;
 import java.util.Optional;
+import org.apiguardian.api.API;
 
 /**
  * A proposal that a peer has checked and put to the vote.
@@ -14,6 +15,7 @@ import java.util.Optional;
  * @param voters the names of the voters, without duplicates
  * @param threshold the share of the voters that must approve: above 0, at most 1
  */
+@API(status = API.Status.STABLE)
 public record Motion(
     String id,
     Optional<String> type,

@@ -4,4 +4,7 @@
  * {@link dev.mesh.protocols.decision.GossipVoting} reaches them without a leader. Times are
  * milliseconds since the epoch.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.decision;
+
+import org.apiguardian.api.API;

@@ -21,4 +21,7 @@
  *
  * <p>All types are pure: they do no I/O and read no clock.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.directory;
+
+import org.apiguardian.api.API;

@@ -13,4 +13,7 @@
  * <p>The package may use {@link dev.mesh.protocols.partition}, whose verdict says whether a peer
  * may enter the cluster.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.discovery;
+
+import org.apiguardian.api.API;

@@ -5,4 +5,7 @@
  *
  * <p>{@link dev.mesh.protocols.simulation.GossipSimulation} runs a whole mesh.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.gossip;
+
+import org.apiguardian.api.API;

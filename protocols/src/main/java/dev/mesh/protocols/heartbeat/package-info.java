@@ -6,4 +6,7 @@
  * <p>The tests hold transcripts that can be read as examples. {@link
  * dev.mesh.protocols.simulation.DetectionSimulation} simulates thousands of detectors.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.heartbeat;
+
+import org.apiguardian.api.API;

@@ -2,6 +2,7 @@ package dev.mesh.protocols.locks;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import org.apiguardian.api.API;
 
 /**
  * A session's request for a lock. The request is either granted or waiting.
@@ -9,6 +10,7 @@ import dev.mesh.protocols.BinaryWriter;
  * @param token the fencing token; 0 while the request waits
  * @param at the time of the request in milliseconds since the epoch, for display
  */
+@API(status = API.Status.STABLE)
 public record Claim(String session, long request, int permits, long token, long at) {
   boolean is(String ofSession, long number) {
     return session.equals(ofSession) && request == number;

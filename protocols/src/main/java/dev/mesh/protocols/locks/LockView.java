@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apiguardian.api.API;
 
 /**
  * The holders and waiters of a lock.
@@ -13,6 +14,7 @@ import java.util.TreeMap;
  * @param waiting the first {@value #MAX_CLAIMS} waiters, in their order
  * @param owners the owner of each session in {@code holders} and {@code waiting}
  */
+@API(status = API.Status.STABLE)
 public record LockView(
     String name,
     int permits,
@@ -29,11 +31,13 @@ public record LockView(
     return holders.size() + waiting.size();
   }
 
+  @API(status = API.Status.INTERNAL)
   public void writeTo(BinaryWriter out) {
     out.text(name).i32(permits).list(holders, Claim::writeTo).list(waiting, Claim::writeTo);
     out.list(owners.entrySet(), (owner, to) -> to.text(owner.getKey()).text(owner.getValue()));
   }
 
+  @API(status = API.Status.INTERNAL)
   public static LockView readFrom(BinaryReader in) {
     return new LockView(
         in.text(), in.i32(), in.list(Claim::readFrom), in.list(Claim::readFrom), readOwners(in));

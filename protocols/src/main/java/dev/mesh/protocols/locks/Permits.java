@@ -1,5 +1,7 @@
 package dev.mesh.protocols.locks;
 
+import org.apiguardian.api.API;
+
 /**
  * The share of a lock that a client asks for. An exclusive lock takes all permits, while a shared
  * lock or a semaphore takes one permit.
@@ -7,6 +9,7 @@ package dev.mesh.protocols.locks;
  * @param all the number of permits that the lock has; all clients of the lock must give the same
  *     number
  */
+@API(status = API.Status.STABLE)
 public record Permits(int wanted, int all) {
   /** The number of permits of a read-write lock. */
   private static final int SHARED = 1 << 20;

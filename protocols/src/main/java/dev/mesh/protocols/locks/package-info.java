@@ -4,4 +4,7 @@
  * dev.mesh.protocols.locks.SessionExpiry} ends the sessions of lost clients, and {@link
  * dev.mesh.protocols.locks.SessionLease} tells a client whether it may still trust its locks.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.locks;
+
+import org.apiguardian.api.API;

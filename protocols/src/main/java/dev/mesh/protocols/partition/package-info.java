@@ -7,4 +7,7 @@
  * {@link dev.mesh.protocols.discovery.Discovery} uses the verdict when it enters the cluster. The
  * tests hold transcripts that can be read as examples.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.partition;
+
+import org.apiguardian.api.API;

@@ -4,4 +4,7 @@
  * Begin with {@link dev.mesh.protocols.pbft.Pbft}, the replica, and {@link
  * dev.mesh.protocols.pbft.PbftClient}. Uses {@code pbft.message}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.pbft;
+
+import org.apiguardian.api.API;

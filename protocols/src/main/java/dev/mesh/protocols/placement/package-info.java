@@ -5,4 +5,7 @@
  * dev.mesh.protocols.placement.HashPlacement} or {@link
  * dev.mesh.protocols.placement.CapabilityPlacement}. All rules are pure functions.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.placement;
+
+import org.apiguardian.api.API;

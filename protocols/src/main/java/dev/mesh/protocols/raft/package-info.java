@@ -15,4 +15,7 @@
  *
  * <p>The transcripts in the test resources show elections, conflicts and snapshots step by step.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.raft;
+
+import org.apiguardian.api.API;

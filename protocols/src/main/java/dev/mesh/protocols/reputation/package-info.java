@@ -3,4 +3,7 @@
  * score is chosen less often as a neighbour, a gossip partner or a worker, but is never excluded.
  * Begin with {@link dev.mesh.protocols.reputation.Reputation}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.reputation;
+
+import org.apiguardian.api.API;

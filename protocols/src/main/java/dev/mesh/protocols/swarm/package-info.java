@@ -4,4 +4,7 @@
  * the files that they work on ({@link dev.mesh.protocols.swarm.Reservations}). Each is an immutable
  * value, which the runtime keeps in the shared memory.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.swarm;
+
+import org.apiguardian.api.API;

@@ -19,4 +19,7 @@
  * entries, and carries out the returned effects. {@code TaskSimulationTest} runs them together
  * while messages are lost, peers crash and leaders change.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.tasks;
+
+import org.apiguardian.api.API;

@@ -7,6 +7,7 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.lock.Session;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.node.MeshNode;
+import dev.mesh.peer.Peer;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.Store;
@@ -96,7 +97,7 @@ final class BenchPeerCommand extends UpCommand {
     if (locks != null) {
       Queue<Session> idle = new ConcurrentLinkedQueue<>();
       return request ->
-          hasLockRole(mesh.state())
+          hasLockRole(Peer.get(mesh.system()).state())
               ? lockOnce(mesh, idle)
               : mesh.session().thenApply(createsTheGroup -> BenchServer.FAILED);
     }

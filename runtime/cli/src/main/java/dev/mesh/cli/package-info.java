@@ -5,4 +5,7 @@
  * exceptions, {@code up} runs a peer, {@code log} reads a data folder, and {@code bench} runs
  * benchmarks.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.cli;
+
+import org.apiguardian.api.API;

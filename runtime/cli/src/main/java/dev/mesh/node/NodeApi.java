@@ -65,7 +65,7 @@ final class NodeApi implements MeshApi {
       return new Health(
           PeerMode.STARTING, node.self().value(), Optional.empty(), Optional.of(node.waitReason()));
     }
-    PeerState state = mesh.get().state();
+    PeerState state = state(mesh.get());
     PeerState.Condition condition = state.condition();
     Optional<String> leader =
         state.group(GroupId.META).flatMap(GroupStatus::leader).map(PeerId::value);
@@ -109,8 +109,12 @@ final class NodeApi implements MeshApi {
     return node.mesh().map(NodeApi::peers).orElse(List.of());
   }
 
+  private static PeerState state(Mesh mesh) {
+    return dev.mesh.peer.Peer.get(mesh.system()).state();
+  }
+
   private static List<Peer> peers(Mesh mesh) {
-    return mesh.state().facts().stream().map(facts -> peer(facts, mesh.state())).toList();
+    return state(mesh).facts().stream().map(facts -> peer(facts, state(mesh))).toList();
   }
 
   /**
@@ -188,7 +192,7 @@ final class NodeApi implements MeshApi {
 
   /** Returns a recent diagnosis, or a new one if this peer has noticed a change of the mesh. */
   private CompletionStage<Diagnosis> diagnose(Mesh mesh, HealthCheck check) {
-    PeerState state = mesh.state();
+    PeerState state = state(mesh);
     return diagnoses.get(
         List.of(
             state.incarnation(),
@@ -219,7 +223,7 @@ final class NodeApi implements MeshApi {
 
   @Override
   public Optional<RegistryApi> registry() {
-    return node.mesh().filter(mesh -> mesh.state().directory().isFounded()).map(NodeRegistry::new);
+    return node.mesh().filter(mesh -> state(mesh).directory().isFounded()).map(NodeRegistry::new);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.node;
 import dev.mesh.Mesh;
 import dev.mesh.metrics.Metric;
 import dev.mesh.pbft.PbftGroup;
+import dev.mesh.peer.Peer;
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireTraffic;
@@ -44,8 +45,9 @@ final class NodeMetrics {
   }
 
   private void add(Mesh mesh) {
-    put(Metric.CONNECTIVITY, connectivity(mesh.state()));
-    put(Metric.LATENCY, latency(mesh.state()));
+    PeerState state = Peer.get(mesh.system()).state();
+    put(Metric.CONNECTIVITY, connectivity(state));
+    put(Metric.LATENCY, latency(state));
     WireTraffic traffic = WireTraffic.get(mesh.system());
     put(Metric.THROUGHPUT, traffic.sentPerSecond());
     put(Metric.MESSAGES_SENT, traffic.sent());
@@ -53,7 +55,7 @@ final class NodeMetrics {
     put(Metric.SUCCEEDED, attempts.succeeded());
     put(Metric.FAILED, attempts.failed());
     put(Metric.BUSY, attempts.busyNanos() / NANOS_PER_MILLI);
-    addLoad(mesh.state());
+    addLoad(state);
     add(PbftOverview.of(mesh));
     addDecisions(mesh.decisions().localCopies().stream().filter(it -> !it.isOpen()).toList());
     addMailboxes((ExtendedActorSystem) mesh.system().classicSystem());

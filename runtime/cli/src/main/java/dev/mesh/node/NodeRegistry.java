@@ -3,6 +3,7 @@ package dev.mesh.node;
 import dev.mesh.Mesh;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.api.RegistryApi;
+import dev.mesh.peer.Peer;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
@@ -61,8 +62,9 @@ final class NodeRegistry implements RegistryApi {
   }
 
   private PeerId find(String text) {
-    Set<PeerId> peers = mesh.state().directory().peers().keySet();
-    List<PeerId> found = mesh.state().directory().peersCalled(text);
+    Directory directory = Peer.get(mesh.system()).state().directory();
+    Set<PeerId> peers = directory.peers().keySet();
+    List<PeerId> found = directory.peersCalled(text);
     if (found.size() != 1) {
       String count = found.isEmpty() ? "no peer" : "more than one peer";
       throw new Problem(

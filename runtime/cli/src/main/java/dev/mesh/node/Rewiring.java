@@ -3,7 +3,9 @@ package dev.mesh.node;
 import dev.mesh.Mesh;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
+import dev.mesh.peer.Peer;
 import dev.mesh.peer.protocols.OverlayActor;
+import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.ReplicaPlan;
@@ -26,14 +28,14 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
 
   /** Runs both steps, and returns a one-sentence description of each change. */
   CompletionStage<List<String>> run() {
-    List<PeerId> before = mesh.state().neighbours();
+    List<PeerId> before = state().neighbours();
     mesh.system().eventStream().tell(new EventStream.Publish<>(new OverlayActor.Search()));
     return groups
         .overview()
         .thenCompose(this::moveLeaders)
         .thenApplyAsync(
             changes -> {
-              List<PeerId> after = mesh.state().neighbours();
+              List<PeerId> after = state().neighbours();
               if (!Set.copyOf(before).equals(Set.copyOf(after))) {
                 changes.add(
                     "the neighbours of %s were %s and are now %s"
@@ -46,8 +48,7 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
 
   private CompletionStage<List<String>> moveLeaders(List<GroupOverview> overviews) {
     ReplicaPlan plan =
-        new ReplicaPlan(
-            mesh.state().directory(), mesh.state().healthReport().present(), Set.of(), 1);
+        new ReplicaPlan(state().directory(), state().healthReport().present(), Set.of(), 1);
     List<String> changes = new ArrayList<>();
     CompletionStage<?> moved = CompletableFuture.completedStage(null);
     for (GroupOverview group : overviews) {
@@ -78,5 +79,9 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
                         .formatted(group.group(), group.leader().orElseThrow(), to)
                     : "the leadership of %s could not move to %s: %s"
                         .formatted(group.group(), to, Failures.describe(failure)));
+  }
+
+  private PeerState state() {
+    return Peer.get(mesh.system()).state();
   }
 }

@@ -4,4 +4,7 @@
  * process runs. {@code NodeApi} answers the HTTP server's requests from the current actor system; a
  * new route usually needs a method there.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.node;
+
+import org.apiguardian.api.API;

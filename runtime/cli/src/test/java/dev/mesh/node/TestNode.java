@@ -46,7 +46,7 @@ public record TestNode(MeshNode node) implements AutoCloseable {
     await()
         .pollDelay(Duration.ZERO)
         .atMost(Duration.ofMinutes(2))
-        .until(() -> mesh.state().condition().mode() == PeerMode.NORMAL);
+        .until(() -> mesh.mode() == PeerMode.NORMAL);
     return mesh;
   }
 

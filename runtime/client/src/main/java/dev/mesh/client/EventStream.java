@@ -12,11 +12,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.apiguardian.api.API;
 
 /**
  * Reads server-sent events from a peer. If the connection breaks, the next read resumes after the
  * last event received. Used by one thread.
  */
+@API(status = API.Status.INTERNAL)
 public final class EventStream {
   private static final String EVENT = "event: ";
   private static final String ID = "id: ";

@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.apiguardian.api.API;
 
 /**
  * The contents of a PEM file from {@code mesh keys}. A peer's file has its private key, its
@@ -31,6 +32,7 @@ import javax.net.ssl.TrustManagerFactory;
  * @param chain the certificate chain, with the owner's certificate first and the CA's certificate
  *     last
  */
+@API(status = API.Status.INTERNAL)
 public record KeyFile(Optional<PrivateKey> key, List<X509Certificate> chain) {
   private static final String KEY = "PRIVATE KEY";
   private static final String CERTIFICATE = "CERTIFICATE";

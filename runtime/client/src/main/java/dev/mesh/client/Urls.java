@@ -2,8 +2,10 @@ package dev.mesh.client;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import org.apiguardian.api.API;
 
 /** Encodes text for URLs. */
+@API(status = API.Status.INTERNAL)
 public final class Urls {
   private Urls() {}
 

@@ -3,4 +3,7 @@
  * Begin with {@link dev.mesh.client.RemoteMesh} for tasks and the shared memory, or {@link
  * dev.mesh.client.MeshClient} for any other route.
  */
+@API(status = API.Status.STABLE)
 package dev.mesh.client;
+
+import org.apiguardian.api.API;

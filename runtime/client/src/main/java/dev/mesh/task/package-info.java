@@ -4,4 +4,7 @@
  * The implementation is in {@code dev.mesh.task.service}, and its rules in {@code
  * dev.mesh.protocols.tasks}.
  */
+@API(status = API.Status.STABLE)
 package dev.mesh.task;
+
+import org.apiguardian.api.API;

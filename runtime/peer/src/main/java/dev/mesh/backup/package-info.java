@@ -4,4 +4,7 @@
  * the files, and {@link dev.mesh.backup.Restore} turns them into a data folder. Uses the store, the
  * replicated log, pBFT, and the peer's state.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.backup;
+
+import org.apiguardian.api.API;

@@ -3,4 +3,7 @@
  * what the peer itself can do. Begin with {@link dev.mesh.events.MeshEvents}, which keeps the
  * latest ones as long as the process lives. Uses only ids from {@code protocols}.
  */
+@API(status = API.Status.STABLE)
 package dev.mesh.events;
+
+import org.apiguardian.api.API;

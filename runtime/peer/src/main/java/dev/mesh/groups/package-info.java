@@ -7,4 +7,7 @@
  * dev.mesh.persistence}. Calls reach a group through {@code calls}, replicas reach each other
  * through {@code link}, and {@code admin} decides which peers hold a group.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.groups;
+
+import org.apiguardian.api.API;

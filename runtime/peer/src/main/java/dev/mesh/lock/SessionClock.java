@@ -1,8 +1,10 @@
 package dev.mesh.lock;
 
 import dev.mesh.protocols.locks.SessionLease.Moment;
+import org.apiguardian.api.API;
 
 /** Reads this machine's monotonic clock and wall clock for a {@code SessionLease}. */
+@API(status = API.Status.INTERNAL)
 public final class SessionClock {
   private SessionClock() {}
 

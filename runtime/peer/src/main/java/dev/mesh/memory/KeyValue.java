@@ -5,6 +5,7 @@ import dev.mesh.persistence.machine.memory.MemoryEntry;
 import dev.mesh.protocols.Bytes;
 import java.time.Instant;
 import java.util.Optional;
+import org.apiguardian.api.API;
 
 /**
  * The value under a key.
@@ -18,6 +19,7 @@ import java.util.Optional;
 public record KeyValue(
     Bytes value, long version, Optional<Instant> expires, Optional<String> session)
     implements Entry {
+  @API(status = API.Status.INTERNAL)
   public static KeyValue of(MemoryEntry stored) {
     Lifetime lifetime = stored.lifetime();
     return new KeyValue(

@@ -3,4 +3,7 @@
  * {@link dev.mesh.memory.Memory}, which {@code Mesh.memory(namespace)} returns. {@code
  * memory.service} implements it on top of the replicated {@code persistence.machine.memory}.
  */
+@API(status = API.Status.STABLE)
 package dev.mesh.memory;
+
+import org.apiguardian.api.API;

@@ -3,4 +3,7 @@
  * dev.mesh.pbft.PbftService}, which manages the groups, and {@code PbftActor}, which runs one
  * group. Uses {@code pbft.link}, the store, and the interfaces of {@code statemachine}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.pbft;
+
+import org.apiguardian.api.API;

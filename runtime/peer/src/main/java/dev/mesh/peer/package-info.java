@@ -5,4 +5,7 @@
  * {@link dev.mesh.peer.TaskService} wire the packages {@code groups} and {@code task} to the peer.
  * The actors of the other protocols are in {@code peer.protocols}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.peer;
+
+import org.apiguardian.api.API;

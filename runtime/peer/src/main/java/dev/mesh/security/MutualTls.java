@@ -8,6 +8,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
+import org.apiguardian.api.API;
 import scala.Option;
 
 /**
@@ -15,6 +16,7 @@ import scala.Option;
  * certificate signed by the mesh's CA. The handshake verifies the certificates, so TLS sessions
  * need no further check.
  */
+@API(status = API.Status.STABLE)
 public final class MutualTls implements SSLEngineProvider {
   private static final Map<String, String> PEKKO_SETTINGS =
       Map.of(

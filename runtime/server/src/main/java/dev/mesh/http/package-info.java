@@ -4,4 +4,7 @@
  * The server reaches the peer only through {@link dev.mesh.http.api.MeshApi} and the public
  * interfaces for tasks, shared memory and events.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.http;
+
+import org.apiguardian.api.API;

@@ -4,4 +4,7 @@
  * {@code DirectoryRules} says what each command changes. Peers reach the directory through {@link
  * dev.mesh.persistence.machine.directory.DirectoryClient}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.machine.directory;
+
+import org.apiguardian.api.API;

@@ -8,4 +8,7 @@
  * dev.mesh.persistence.machine.journal.JournalQuery}s to this package. Here, events and snapshots
  * are only bytes.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.machine.journal;
+
+import org.apiguardian.api.API;

@@ -8,4 +8,7 @@
  * dev.mesh.persistence.machine.memory.MemoryCommand}s and {@link
  * dev.mesh.persistence.machine.memory.MemoryQuery}s to this package.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.machine.memory;
+
+import org.apiguardian.api.API;

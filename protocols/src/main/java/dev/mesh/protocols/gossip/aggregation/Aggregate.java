@@ -1,6 +1,7 @@
 package dev.mesh.protocols.gossip.aggregation;
 
 import java.util.OptionalDouble;
+import org.apiguardian.api.API;
 
 /**
  * The statistics of one value over all peers, as one peer has computed them.
@@ -12,6 +13,7 @@ import java.util.OptionalDouble;
  * @param sum the sum over all peers; empty if the epoch had no root
  */
 @SuppressWarnings("deprecation") // keeps the earlier name working
+@API(status = API.Status.STABLE)
 public record Aggregate(
     String name,
     long epoch,

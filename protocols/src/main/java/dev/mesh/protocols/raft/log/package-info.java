@@ -5,4 +5,7 @@
  * dev.mesh.protocols.raft.log.Recovery} rebuilds the state from the records on disk. Begin with
  * {@link dev.mesh.protocols.raft.log.Entry} and {@link dev.mesh.protocols.raft.log.LogRecord}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.raft.log;
+
+import org.apiguardian.api.API;

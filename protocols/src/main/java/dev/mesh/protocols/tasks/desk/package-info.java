@@ -6,4 +6,7 @@
  * <p>Uses the messages of {@code protocols.tasks}, the state in {@code protocols.tasks.ledger}, and
  * the choice of a peer in {@code protocols.placement}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.tasks.desk;
+
+import org.apiguardian.api.API;

@@ -8,4 +8,7 @@
  * in memory, and {@link dev.mesh.protocols.tasks.ledger.EndedTasks} are on disk. The leader's
  * scheduler ({@code Desk}) proposes the changes, and the state accepts or refuses them.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.tasks.ledger;
+
+import org.apiguardian.api.API;

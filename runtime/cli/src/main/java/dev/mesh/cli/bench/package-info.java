@@ -4,4 +4,7 @@
  * and {@code gossip} simulates a whole mesh on one thread. A new benchmark must be listed in {@code
  * dev.mesh.cli.BenchCommand}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.cli.bench;
+
+import org.apiguardian.api.API;

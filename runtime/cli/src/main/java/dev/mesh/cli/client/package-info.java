@@ -3,4 +3,7 @@
  * on this machine. Begin with {@link dev.mesh.cli.client.ClientOptions}, which gives a command its
  * {@link dev.mesh.client.MeshClient} and its {@link dev.mesh.cli.client.Console}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.cli.client;
+
+import org.apiguardian.api.API;

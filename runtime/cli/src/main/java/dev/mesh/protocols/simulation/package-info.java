@@ -11,4 +11,7 @@
  * ({@code EventQueue}), an unreliable network ({@code Network}), random numbers from a seed, and
  * runs over many seeds ({@code Seeds}).
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.simulation;
+
+import org.apiguardian.api.API;

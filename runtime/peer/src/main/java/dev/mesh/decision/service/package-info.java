@@ -4,4 +4,7 @@
  * {@code VotingProtocol}. {@code Delivery} turns approved decisions into tasks. Uses {@code
  * protocols.decision}, {@code statemachine}, {@code gossip} and {@code task}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.decision.service;
+
+import org.apiguardian.api.API;

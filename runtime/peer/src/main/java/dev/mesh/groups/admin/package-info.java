@@ -6,4 +6,7 @@
  *
  * <p>The rules for single steps are in {@code dev.mesh.protocols.directory.ReplicaPlan}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.groups.admin;
+
+import org.apiguardian.api.API;

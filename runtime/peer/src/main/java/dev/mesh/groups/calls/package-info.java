@@ -5,4 +5,7 @@
  * dev.mesh.groups.calls.GroupRouter} to another peer. At the leader, {@link
  * dev.mesh.groups.calls.ClientRequests} gathers commands into log entries and answers the callers.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.groups.calls;
+
+import org.apiguardian.api.API;

@@ -6,4 +6,7 @@
  * <p>{@link dev.mesh.groups.link.PeerRefs} resolves the actors of other peers, for the whole
  * runtime. This package knows nothing of replicas; it may use {@code dev.mesh.protocols}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.groups.link;
+
+import org.apiguardian.api.API;

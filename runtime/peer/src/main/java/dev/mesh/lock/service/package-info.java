@@ -4,4 +4,7 @@
  * KeptSession} keeps a session alive, and {@code SessionLocks} takes locks under it. Uses {@code
  * statemachine} and {@code protocols.locks}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.lock.service;
+
+import org.apiguardian.api.API;

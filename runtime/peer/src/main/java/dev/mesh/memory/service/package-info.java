@@ -6,4 +6,7 @@
  * removes expired entries. Uses {@code persistence}, {@code groups.calls} and the sessions of
  * {@code lock}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.memory.service;
+
+import org.apiguardian.api.API;

@@ -4,4 +4,7 @@
  * dev.mesh.pbft.link.PbftTransport}. Uses the messages of {@code protocols.pbft}, the store, and
  * Netty.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.pbft.link;
+
+import org.apiguardian.api.API;

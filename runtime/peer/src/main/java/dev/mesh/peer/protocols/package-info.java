@@ -5,4 +5,7 @@
  * tell each other what changed through {@link dev.mesh.peer.state.PeerUpdates}; {@code
  * dev.mesh.peer} starts them.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.peer.protocols;
+
+import org.apiguardian.api.API;

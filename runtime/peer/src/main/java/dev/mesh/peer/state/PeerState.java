@@ -19,12 +19,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apiguardian.api.API;
 
 /**
  * A read-only view of one peer, for code that has no mailbox: HTTP, the command line, applications,
  * and callbacks that run on other threads. The actors of the protocols get the same information as
  * messages from {@link PeerUpdates}. Thread-safe.
  */
+@API(status = API.Status.DEPRECATED)
 public final class PeerState {
   /**
    * The peer's mode, and the reason for it.

@@ -4,4 +4,7 @@
  * message. HTTP, the command line and applications read {@link dev.mesh.peer.state.PeerState};
  * begin there. This package depends only on the protocols' types and on the package {@code events}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.peer.state;
+
+import org.apiguardian.api.API;

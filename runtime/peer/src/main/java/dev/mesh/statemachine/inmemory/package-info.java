@@ -4,4 +4,7 @@
  * stores it as a whole now and then. {@link dev.mesh.statemachine.inmemory.ReplicatedGroups}
  * creates the groups.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.statemachine.inmemory;
+
+import org.apiguardian.api.API;

@@ -3,4 +3,7 @@
  * {@code agree}, and if the settings allow them, {@code exec} and {@code notify}. Begin with {@link
  * dev.mesh.task.builtin.Builtins}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.task.builtin;
+
+import org.apiguardian.api.API;

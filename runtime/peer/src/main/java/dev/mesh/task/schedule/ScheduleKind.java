@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import org.apiguardian.api.API;
 
 /**
  * The built-in kind of task that runs the schedules. Each such task waits in the ledger until its
@@ -25,6 +26,7 @@ import java.util.concurrent.ExecutionException;
  * scheduled time, and then the user's task. Both ids are derived from the scheduled times, so it
  * does no harm if this handler runs twice. The chain ends when the schedule is removed or replaced.
  */
+@API(status = API.Status.INTERNAL)
 public final class ScheduleKind implements TaskHandler {
   public static final String NAME = "schedule";
 

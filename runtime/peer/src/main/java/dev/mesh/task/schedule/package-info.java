@@ -4,4 +4,7 @@
  * dev.mesh.task.schedule.ScheduleKind}. Uses the API of {@code dev.mesh.task} and the shared
  * memory.
  */
+@API(status = API.Status.STABLE)
 package dev.mesh.task.schedule;
+
+import org.apiguardian.api.API;

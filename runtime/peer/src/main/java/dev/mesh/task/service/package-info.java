@@ -5,4 +5,7 @@
  * peers. {@link dev.mesh.task.service.DeskHost} runs the scheduler while this peer leads the
  * ledger, the replicated table of all tasks.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.task.service;
+
+import org.apiguardian.api.API;

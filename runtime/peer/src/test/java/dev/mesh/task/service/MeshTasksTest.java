@@ -289,7 +289,7 @@ class MeshTasksTest {
   @Test
   void readsAreStaleAndWritesRefusedWithoutAMajority() throws Exception {
     get(tasks.submit(Task.of("echo").id("seen")));
-    Directory directory = app.mesh().state().directory();
+    Directory directory = Peer.get(app.system()).state().directory();
     MeshTasks.Environment minority =
         new MeshTasks.Environment(
             directory::ledger,
