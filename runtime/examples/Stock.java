@@ -1,6 +1,5 @@
 // A Pekko application that needs no database, queue or lock server. Each run orders three items,
-// and the
-// journal remembers the earlier runs. After a build:
+// and the journal remembers the earlier runs. After a build:
 //   java -cp 'runtime/cli/target/*' runtime/examples/Stock.java /tmp/stock
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application embeds the mesh in its actor system, as the README shows. */
+/** An application embeds the mesh in its actor system, as the manual shows. */
 class EmbeddingTest {
   private record Sum(int a, int b) {}
 

@@ -143,7 +143,7 @@ public final class Main implements Runnable {
         .orElse(COMMANDS);
   }
 
-  private static CommandLine commandLine(String... args) {
+  static CommandLine commandLine(String... args) {
     CommandLine mesh = new CommandLine(new Main());
     commandsFor(args).forEach(mesh::addSubcommand);
     return mesh.setExpandAtFiles(false)
