@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.peer.Peer;
 import dev.mesh.Mesh;
 import dev.mesh.decision.Decisions;
 import dev.mesh.decision.Proposal;
 import dev.mesh.decision.Protocol;
+import dev.mesh.peer.Peer;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.decision.Decision;
@@ -166,7 +166,10 @@ class LyingPeerIT {
                   Optional.of(Bytes.utf8("true")),
                   join(tasks.await(id, TestPeer.TIMEOUT)).result());
               return peers.stream()
-                  .anyMatch(peer -> Peer.get(peer.system()).state().reputations().getOrDefault(liar, 1.0) < 0.5);
+                  .anyMatch(
+                      peer ->
+                          Peer.get(peer.system()).state().reputations().getOrDefault(liar, 1.0)
+                              < 0.5);
             });
     for (Mesh peer : peers) {
       await()

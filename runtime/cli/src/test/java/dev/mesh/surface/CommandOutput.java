@@ -96,6 +96,7 @@ final class CommandOutput {
     print("status", samples);
     both("peers", "");
     print("events", "--after=" + beforeEvents + samples);
+    print("upgrade", samples);
     print("drain", "a" + samples);
     print("leave", "a --wait=0s" + samples);
     print("forget", "a" + samples);

@@ -221,6 +221,9 @@ final class Routes {
     String self = unrecorded.ok("GET /v1/health").path("peer").asText();
     both("POST /v1/peers/{id=" + self + "}/drain", "{'undo':true}");
     both("DELETE /v1/peers/{id=" + self + "}/drain");
+    both("POST /v1/upgrade/hold");
+    both("GET /v1/upgrade");
+    both("DELETE /v1/upgrade/hold");
     samples.ok("POST /v1/peers/{id=a}/leave");
     samples.ok("POST /v1/peers/{id=a,b}/forget");
     samples.ok("POST /v1/consensus/{group=0}/members", "{'add':'a'}");
