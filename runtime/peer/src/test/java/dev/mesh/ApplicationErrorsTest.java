@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.peer.Peer;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
@@ -73,9 +74,9 @@ class ApplicationErrorsTest {
         assertThrows(ExecutionException.class, () -> get(group.read(Bytes.utf8("a"))));
     assertTrue(refusal.getMessage().contains("StackOverflowError"), refusal::getMessage);
 
-    int groups = app.mesh().state().groupsLed().size();
+    int groups = Peer.get(app.system()).state().groupsLed().size();
     group.propose(Bytes.utf8("a"));
-    Awaitility.await().atMost(PATIENCE).until(() -> app.mesh().state().groupsLed().size() < groups);
+    Awaitility.await().atMost(PATIENCE).until(() -> Peer.get(app.system()).state().groupsLed().size() < groups);
     assertEquals(TaskStatus.COMPLETED, run(Task.of("echo")).status());
   }
 

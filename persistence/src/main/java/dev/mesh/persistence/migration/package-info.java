@@ -5,4 +5,7 @@
  * <p>Begin with {@link dev.mesh.persistence.migration.Migrations}, which lists the steps and says
  * how to add one.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.migration;
+
+import org.apiguardian.api.API;
