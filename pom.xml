@@ -269,7 +269,55 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
-            <configuration><doclint>all,-missing</doclint><quiet>true</quiet></configuration>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <quiet>true</quiet>
+              <!-- The types with @API(status = STABLE); JavaApiTest compares both. -->
+              <sourceFileIncludes>
+                <sourceFileInclude>dev/mesh/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/client/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/decision/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/events/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/gossip/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/lock/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/memory/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/statemachine/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/task/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/task/schedule/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/testkit/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/persistence/ReplicatedLogException.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/persistence/replicated/JournalRefusedException.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/persistence/replicated/ReplicatedReadJournal.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/persistence/replicated/SliceOffset.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/persistence/store/StoreException.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/Bytes.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/GroupId.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/MeshException.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/PeerId.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/decision/Decision.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/decision/Motion.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/gossip/aggregation/Aggregate.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/locks/Claim.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/locks/LockView.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/protocols/locks/Permits.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/security/MutualTls.java</sourceFileInclude>
+              </sourceFileIncludes>
+              <sourceFileExcludes>
+                <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/lock/SessionClock.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/task/schedule/ScheduleKind.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/testkit/ChildJvm.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/testkit/PeerLogs.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/testkit/PeerProcess.java</sourceFileExclude>
+              </sourceFileExcludes>
+            </configuration>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
           <plugin>

@@ -46,6 +46,16 @@
             </manifestEntries>
           </archive>
         </configuration>
+        <executions>
+          <!-- Gives the helpers of these tests to the tests of other modules. -->
+          <execution>
+            <goals><goal>test-jar</goal></goals>
+            <configuration>
+              <archive combine.self="override"/>
+              <includes><include>dev/mesh/surface/SurfaceList.class</include></includes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

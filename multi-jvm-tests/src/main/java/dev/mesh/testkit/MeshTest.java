@@ -8,9 +8,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Runs a JUnit 5 test with a new, healthy mesh. The test receives the mesh as a parameter of type
- * {@link MeshCluster}. On a method, this annotation replaces {@code @Test}. On a class, it gives
- * each test its own mesh.
+ * Runs a JUnit 5 test with a new, healthy mesh.
+ *
+ * <pre>{@code
+ * class FailoverTest {
+ *   @MeshTest(peers = 3)
+ *   void takesTasksAfterAPeerHasDied(MeshCluster cluster) {
+ *     cluster.kill(0);
+ *     cluster.awaitHealthy();
+ *     cluster.client(1).submit(TestClient.task("t", "echo", "hello"));
+ *   }
+ * }
+ * }</pre>
+ *
+ * <p>The test receives the mesh as a parameter of type {@link MeshCluster}. On a method, this
+ * annotation replaces {@code @Test}. On a class, it gives each test its own mesh.
  *
  * <p>If the test fails, the logs of its processes stay in {@code target/jvm-logs/CLASS.METHOD}.
  */

@@ -15,7 +15,6 @@ import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.DeferredTasks;
-import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.OldGossipLimits;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
@@ -42,9 +41,18 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * The mesh as an application uses it: a Pekko extension. {@code Mesh.get(system)} makes the actor
- * system a peer. {@link MeshSettings} has the settings. Thread-safe. Only two calls block: {@link
- * #backUp}, and the first {@link #get}, which opens the peer's store.
+ * The mesh as an application uses it: a Pekko extension.
+ *
+ * <pre>{@code
+ * Mesh mesh = Mesh.get(system);
+ * mesh.tasks().handle("echo", task -> CompletableFuture.completedStage(task.payload()));
+ * mesh.tasks().submit(Task.of("echo", "hello"))
+ *     .thenAccept(result -> System.out.println(result.as(String.class)));
+ * }</pre>
+ *
+ * <p>{@code Mesh.get(system)} makes the actor system a peer. The file {@code reference.conf} has
+ * the settings. Thread-safe. Only two calls block: {@link #backUp}, and the first {@link #get},
+ * which opens the peer's store.
  *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on.

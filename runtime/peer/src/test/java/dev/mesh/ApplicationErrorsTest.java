@@ -76,7 +76,9 @@ class ApplicationErrorsTest {
 
     int groups = Peer.get(app.system()).state().groupsLed().size();
     group.propose(Bytes.utf8("a"));
-    Awaitility.await().atMost(PATIENCE).until(() -> Peer.get(app.system()).state().groupsLed().size() < groups);
+    Awaitility.await()
+        .atMost(PATIENCE)
+        .until(() -> Peer.get(app.system()).state().groupsLed().size() < groups);
     assertEquals(TaskStatus.COMPLETED, run(Task.of("echo")).status());
   }
 

@@ -29,8 +29,16 @@ import org.apiguardian.api.API;
 import scala.Option;
 
 /**
- * Pekko Persistence queries of the replicated journal. Any replica can answer; the replica on this
- * peer is preferred. Thread-safe.
+ * Pekko Persistence queries of the replicated journal.
+ *
+ * <pre>{@code
+ * PersistenceQuery.get(system)
+ *     .getReadJournalFor(ReplicatedReadJournal.class, ReplicatedReadJournal.IDENTIFIER)
+ *     .eventsBySlices("Cart", 0, 1023, Offset.noOffset())
+ *     .runForeach(envelope -> System.out.println(envelope.event()), system);
+ * }</pre>
+ *
+ * <p>Any replica can answer; the replica on this peer is preferred. Thread-safe.
  *
  * <ul>
  *   <li><b>Current</b> queries return all events acknowledged before the stream was run, and then

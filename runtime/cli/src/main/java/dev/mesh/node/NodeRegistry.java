@@ -52,7 +52,7 @@ final class NodeRegistry implements RegistryApi {
 
   @Override
   public Directory directory() {
-    return mesh.state().directory();
+    return Peer.get(mesh.system()).state().directory();
   }
 
   @Override
@@ -62,7 +62,7 @@ final class NodeRegistry implements RegistryApi {
   }
 
   private PeerId find(String text) {
-    Directory directory = Peer.get(mesh.system()).state().directory();
+    Directory directory = directory();
     Set<PeerId> peers = directory.peers().keySet();
     List<PeerId> found = directory.peersCalled(text);
     if (found.size() != 1) {

@@ -11,6 +11,7 @@ import dev.mesh.Mesh;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Listing;
+import dev.mesh.peer.Peer;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.FeatureGate;
@@ -120,14 +121,14 @@ class RollingUpgradeTest {
   }
 
   private void assertOldBuildStops(String name) {
-    Set<?> registered = mesh("a").state().registry();
+    Set<?> registered = Peer.get(mesh("a").system()).state().registry();
     start(name, THIS_BUILD);
     CompletableFuture<Void> ended = peers.get(name).node().ended().toCompletableFuture();
     until(ended::isDone);
     assertHas(
         "not level %d; run a newer build".formatted(NextBuild.LEVEL),
         assertThrows(CompletionException.class, ended::join).getMessage());
-    assertEquals(registered, mesh("a").state().registry());
+    assertEquals(registered, Peer.get(mesh("a").system()).state().registry());
   }
 
   private void assertHasAllWrites(String name) {
@@ -201,7 +202,7 @@ class RollingUpgradeTest {
   }
 
   private FeatureLevels levelsAt(String name) {
-    return mesh(name).state().directory().levels();
+    return Peer.get(mesh(name).system()).state().directory().levels();
   }
 
   private FeatureGate gateAt(String name) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.cli.migrate.Sample;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.FakePeer;
 import dev.mesh.persistence.store.StoreFixtures;
@@ -113,6 +114,9 @@ final class CommandOutput {
     print("restore", "", backup, "--data=" + folder.resolve("restored"));
     Path copy = StoreFixtures.killedCopy(data, folder.resolve("copy"));
     print("log inspect", "--entries", "--data=" + copy);
+    Sample old = Sample.unpack(folder.resolve("old"));
+    String migrated = "--to=" + folder.resolve("migrated");
+    print("migrate", "", old.folder("a").toString(), old.folder("c").toString(), migrated);
     String keys = "--dir=" + folder.resolve("keys");
     print("keys init", "", keys);
     print("keys issue", "b", keys);

@@ -15,8 +15,15 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A client for the tasks and the shared memory of a mesh. Calls block, and fail with {@link
- * ClientException}. Thread-safe.
+ * A client for the tasks and the shared memory of a mesh.
+ *
+ * <pre>{@code
+ * RemoteMesh remote = RemoteMesh.at("http://127.0.0.1:7070");
+ * String id = remote.submit("sha256", "hello".getBytes(UTF_8));
+ * remote.put("hashes", "hello", remote.awaitResult(id, Duration.ofMinutes(1)));
+ * }</pre>
+ *
+ * <p>Calls block, and fail with {@link ClientException}. Thread-safe.
  */
 public record RemoteMesh(MeshClient client) {
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);

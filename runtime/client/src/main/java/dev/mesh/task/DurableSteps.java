@@ -6,10 +6,20 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 
 /**
- * Divides the work of a handler into steps whose results survive a failure of the handler. The mesh
- * stores the result of each finished step before the next one begins. After a failure or a wait,
- * the handler runs again from the beginning, perhaps at another peer, and finished steps return
- * their stored results without running.
+ * Divides the work of a handler into steps whose results survive a failure of the handler.
+ *
+ * <pre>{@code
+ * mesh.tasks().handle("order", steps -> {
+ *   String receipt = steps.step("charge", String.class, () -> "paid");
+ *   steps.signal("approved");
+ *   steps.step("ship", () -> System.out.println("shipping what was " + receipt));
+ *   return CompletableFuture.completedStage(new byte[0]);
+ * });
+ * }</pre>
+ *
+ * <p>The mesh stores the result of each finished step before the next one begins. After a failure
+ * or a wait, the handler runs again from the beginning, perhaps at another peer, and finished steps
+ * return their stored results without running.
  *
  * <p>Code between the steps runs each time, so everything with a side effect belongs in a step. A
  * step runs again if its peer is lost before the mesh has stored its result, or if the step has

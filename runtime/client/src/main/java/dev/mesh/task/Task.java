@@ -13,9 +13,15 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A piece of work for the mesh. Immutable: {@link #of} makes a task with defaults, and the methods
- * that take a value return a copy with that value. The id is part of the task, so it is safe to
- * submit the same task again.
+ * A piece of work for the mesh.
+ *
+ * <pre>{@code
+ * record Resize(String image, int width) {}
+ * Task task = Task.of("resize", new Resize("cat.png", 200)).id("resize-cat").retries(3);
+ * }</pre>
+ *
+ * <p>Immutable: {@link #of} makes a task with defaults, and the methods that take a value return a
+ * copy with that value. The id is part of the task, so it is safe to submit the same task again.
  *
  * @param id 1 to 200 characters of {@code [A-Za-z0-9._:-]}
  * @param kind names the handler that runs the task: 1 to 100 characters of {@code [A-Za-z0-9._-]}

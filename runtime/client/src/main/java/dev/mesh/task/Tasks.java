@@ -9,9 +9,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The tasks of the mesh. Every peer can submit any task and answer questions about it. Thread-safe;
- * nothing here blocks. If a stage fails, its {@link TasksException} has the reason, and says
- * whether the outcome is known.
+ * The tasks of the mesh.
+ *
+ * <pre>{@code
+ * record Sum(int a, int b) {}
+ * mesh.tasks().handle("add", Sum.class,
+ *     input -> CompletableFuture.completedStage(input.payload().a() + input.payload().b()));
+ * mesh.tasks().submit(Task.of("add", new Sum(2, 3)))
+ *     .thenAccept(result -> System.out.println(result.as(Integer.class))); // 5
+ * }</pre>
+ *
+ * <p>Every peer can submit any task and answer questions about it. Thread-safe; nothing here
+ * blocks. If a stage fails, its {@link TasksException} has the reason, and says whether the outcome
+ * is known.
  */
 public interface Tasks {
 

@@ -10,9 +10,18 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Lets peers or named agents decide by vote. Each voter has one vote, which cannot be changed. A
- * decision ends as soon as the remaining votes cannot affect its outcome. The outcome is final.
- * Stages fail with {@link DecisionException}. Thread-safe; nothing here blocks.
+ * Lets peers or named agents decide by vote.
+ *
+ * <pre>{@code
+ * Decisions decisions = mesh.decisions();
+ * decisions.onApproved("deploy", motion -> System.out.println("deploying " + motion.body()));
+ * decisions.propose(Proposal.of("version 2").type("deploy"))
+ *     .thenCompose(decision -> decisions.vote(decision.id(), true));
+ * }</pre>
+ *
+ * <p>Each voter has one vote, which cannot be changed. A decision ends as soon as the remaining
+ * votes cannot affect its outcome. The outcome is final. Stages fail with {@link
+ * DecisionException}. Thread-safe; nothing here blocks.
  */
 public interface Decisions {
   /**

@@ -12,8 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The latest events of one peer, in memory. A reader passes the last id that it has seen, gets the
- * events after it, and learns how many it has missed. Thread-safe.
+ * The latest events of one peer, in memory.
+ *
+ * <pre>{@code
+ * mesh.events().subscribe(event -> System.out.println(event.time() + " " + event.what()));
+ * }</pre>
+ *
+ * <p>A reader passes the last id that it has seen, gets the events after it, and learns how many it
+ * has missed. Thread-safe.
  */
 public final class MeshEvents {
   /** The maximum number of listeners. */

@@ -6,11 +6,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.DoubleSupplier;
 
 /**
- * Small values that spread to all peers, without the need for a majority. A read returns what the
- * local peer has received so far. A write succeeds immediately, even while the peer is cut off.
- * With n peers, an entry reaches all of them in O(log n) rounds; each round lasts {@code
- * mesh.gossip.interval}. If several peers write to one key, all peers keep the write with the
- * latest time by the writers' clocks.
+ * Small values that spread to all peers, without the need for a majority.
+ *
+ * <pre>{@code
+ * mesh.gossip().subscribe("feature/", (key, value) -> System.out.println(key + " has changed"));
+ * mesh.gossip().publish("feature/dark-mode", "on".getBytes(UTF_8));
+ * }</pre>
+ *
+ * <p>A read returns what the local peer has received so far. A write succeeds immediately, even
+ * while the peer is cut off. With n peers, an entry reaches all of them in O(log n) rounds; each
+ * round lasts {@code mesh.gossip.interval}. If several peers write to one key, all peers keep the
+ * write with the latest time by the writers' clocks.
  *
  * <p>Entries live in the peers' heaps. Use {@link dev.mesh.memory.Memory} for values that must be
  * kept or agreed on. A peer holds up to 4096 entries; a deleted entry counts towards this limit for

@@ -6,8 +6,16 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Chooses one leader among candidates, in the order in which they called {@link #campaign}. A
- * candidate's name is the owner name of its session. That name is the peer's id, unless the
+ * Chooses one leader among candidates, in the order in which they called {@link #campaign}.
+ *
+ * <pre>{@code
+ * mesh.election("scheduler").campaign().thenAccept(lease -> {
+ *   System.out.println("leading with token " + lease.token());
+ *   lease.onLost(() -> System.out.println("no longer leading"));
+ * });
+ * }</pre>
+ *
+ * <p>A candidate's name is the owner name of its session. That name is the peer's id, unless the
  * application has opened the session. Stages fail with {@link LockException}. Thread-safe.
  */
 public interface Election {

@@ -5,8 +5,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A lock for the whole mesh. Waiting clients get it in the order of their requests. If a client is
- * lost, the mesh gives the lock to the next waiting client. Thread-safe.
+ * A lock for the whole mesh.
+ *
+ * <pre>{@code
+ * MeshLock lock = mesh.lock("nightly-report");
+ * try (Lease lease = lock.acquire(Duration.ofSeconds(30)).toCompletableFuture().join()) {
+ *   System.out.println("writing with fencing token " + lease.token());
+ * }
+ * }</pre>
+ *
+ * <p>Waiting clients get it in the order of their requests. If a client is lost, the mesh gives the
+ * lock to the next waiting client. Thread-safe.
  */
 public interface MeshLock {
   String name();

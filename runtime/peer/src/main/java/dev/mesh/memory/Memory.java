@@ -11,9 +11,16 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * One namespace of the memory that all peers share. Writes are linearizable, and so are reads,
- * unless the caller asks for {@link Consistency#STALE}. A write is acknowledged when it is on disk
- * at a majority.
+ * One namespace of the memory that all peers share.
+ *
+ * <pre>{@code
+ * Memory config = mesh.memory("config");
+ * config.put("colour", "blue".getBytes(UTF_8))
+ *     .thenCompose(version -> config.compareAndSet("colour", version, "red".getBytes(UTF_8)));
+ * }</pre>
+ *
+ * <p>Writes are linearizable, and so are reads, unless the caller asks for {@link
+ * Consistency#STALE}. A write is acknowledged when it is on disk at a majority.
  *
  * <p>Every write gives its key a greater version, even if the key was deleted before; {@link
  * #compareAndSet} compares versions. The clock of the writing peer decides when an entry with a

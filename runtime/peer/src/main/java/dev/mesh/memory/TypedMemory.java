@@ -8,8 +8,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /**
- * A namespace of the shared memory whose values are objects, written as JSON. It behaves like
- * {@link Memory}, and {@link #bytes} gives access to the other methods.
+ * A namespace of the shared memory whose values are objects, written as JSON.
+ *
+ * <pre>{@code
+ * record Limits(int users, int requests) {}
+ * TypedMemory<Limits> limits = mesh.memory("limits", Limits.class);
+ * limits.put("free", new Limits(5, 100))
+ *     .thenCompose(version -> limits.get("free"))
+ *     .thenAccept(found -> System.out.println(found.orElseThrow().value().users()));
+ * }</pre>
+ *
+ * <p>It behaves like {@link Memory}, and {@link #bytes} gives access to the other methods.
  */
 public final class TypedMemory<T> {
   private static final int MAX_TRIES = 100;

@@ -7,8 +7,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * An application's state machine that a group of peers replicates. It can be used at every peer,
- * with or without a replica. Thread-safe; no method blocks.
+ * An application's state machine that a group of peers replicates.
+ *
+ * <pre>{@code
+ * // Counter is the application's ReplicatedMachine.
+ * Replicated counter = mesh.replicate("counter", Counter::empty).toCompletableFuture().join();
+ * counter.propose(Bytes.utf8("+1")).thenAccept(answer -> System.out.println(answer.asUtf8()));
+ * }</pre>
+ *
+ * <p>It can be used at every peer, with or without a replica. Thread-safe; no method blocks.
  *
  * <p>Every stage ends within {@code mesh.replication.call-timeout}; {@link #read} makes two calls,
  * and may take twice as long. Stages fail with {@code ReplicatedLogException}, whose reason says

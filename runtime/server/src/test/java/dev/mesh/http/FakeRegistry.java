@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The registry of a mesh in which the peer {@code last} cannot leave. */
-final class FakeRegistry implements RegistryApi {
+public final class FakeRegistry implements RegistryApi {
   @Override
   public CompletionStage<Recorded> leave(String peer) {
     return peer.equals("last")

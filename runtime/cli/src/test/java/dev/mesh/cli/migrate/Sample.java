@@ -31,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
  * The folders a, b and c of three killed peers of format 2. The script {@code make-sample} beside
  * the archive says how they were written.
  */
-record Sample(Path root) {
+public record Sample(Path root) {
 
   /** The outcome of a command. */
   record Run(int exitCode, String out, String err) {}
@@ -42,7 +42,7 @@ record Sample(Path root) {
     void apply(RocksDB db, Map<String, ColumnFamilyHandle> families) throws RocksDBException;
   }
 
-  static Sample unpack(Path root) throws IOException {
+  public static Sample unpack(Path root) throws IOException {
     try (ZipInputStream zip =
         new ZipInputStream(Sample.class.getResourceAsStream("format-2.zip"))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -56,7 +56,7 @@ record Sample(Path root) {
     return new Sample(root);
   }
 
-  Path folder(String peer) {
+  public Path folder(String peer) {
     return root.resolve(peer);
   }
 

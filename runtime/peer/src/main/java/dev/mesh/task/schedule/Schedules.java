@@ -18,9 +18,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The schedules of the mesh. The mesh submits one task for each scheduled time, even if peers fail.
- * The task's id is the schedule's name, a colon and the time. To run a callback at set times,
- * register a handler and schedule a task of its kind. Thread-safe.
+ * The schedules of the mesh.
+ *
+ * <pre>{@code
+ * mesh.schedules().put(Schedule.of("nightly", "0 3 * * *", Task.of("backup")));
+ * }</pre>
+ *
+ * <p>The mesh submits one task for each scheduled time, even if peers fail. The task's id is the
+ * schedule's name, a colon and the time. To run a callback at set times, register a handler and
+ * schedule a task of its kind. Thread-safe.
  */
 public final class Schedules {
   /** The namespace of the shared memory that has the schedules, by name. */

@@ -1,0 +1,66 @@
+package dev.mesh.surface;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SignaturesTest {
+  interface Released {
+    List<String> find(int limit);
+  }
+
+  interface WithDefaultMethod {
+    List<String> find(int limit);
+
+    default void clear() {}
+  }
+
+  interface WithAbstractMethod {
+    List<String> find(int limit);
+
+    void clear();
+  }
+
+  interface WithOtherElements {
+    List<Integer> find(int limit);
+  }
+
+  interface WithWiderParameter {
+    List<String> find(long limit);
+  }
+
+  interface WithCheckedException {
+    List<String> find(int limit) throws IOException;
+  }
+
+  @Test
+  void aCompatibleChangeKeepsAllLines() {
+    assertEquals(0, lostLines(WithDefaultMethod.class));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        WithAbstractMethod.class,
+        WithOtherElements.class,
+        WithWiderParameter.class,
+        WithCheckedException.class
+      })
+  void aBreakingChangeLosesALine(Class<?> changed) {
+    assertEquals(1, lostLines(changed));
+  }
+
+  private static long lostLines(Class<?> changed) {
+    return details(Released.class).stream().filter(it -> !details(changed).contains(it)).count();
+  }
+
+  private static Set<String> details(Class<?> type) {
+    return Signatures.of(type).map(it -> it.substring(it.indexOf('|'))).collect(Collectors.toSet());
+  }
+}
