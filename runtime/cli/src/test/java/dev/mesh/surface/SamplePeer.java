@@ -4,6 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
+import dev.mesh.http.FakeRegistry;
 import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
 import dev.mesh.http.api.MeshApi;
@@ -14,6 +15,7 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
@@ -64,6 +66,7 @@ final class SamplePeer implements AutoCloseable {
     List<PeerId> replicas = Stream.of("a", "b", "c", "d").map(PeerId::new).toList();
     samples.put(ReplicaSet.class, new ReplicaSet(Bytes.utf8("a"), replicas));
     Stream.of(Metric.values()).forEach(metric -> metrics.put(metric, 1.0));
+    samples.put(Directory.class, new FakeRegistry().directory());
     samples.put(Report.class, report(folder));
     for (int round = 0; round < 2; round++) { // the second round drops the events of the first
       Stream.of(kindsOfEvents).forEach(kind -> events.record(PEER, (MeshEvent.What) sample(kind)));
