@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import dev.mesh.protocols.MeshException;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.protocols.Bytes;
@@ -96,7 +98,7 @@ class ReplicatedTest {
   }
 
   @Test
-  void refusesInvalidNamesAndQueries() {
+  void refusesInvalidNamesQueriesAndCommands() {
     withMesh(
         mesh -> {
           Replicated text = result(mesh.replicate("text", Text::new));
@@ -109,6 +111,10 @@ class ReplicatedTest {
           CompletionException badQuery =
               assertThrows(CompletionException.class, () -> result(text.read(Bytes.utf8("x"))));
           assertTrue(badQuery.getMessage().contains("cannot answer"), badQuery.getMessage());
+          Bytes huge = Bytes.wrap(new byte[1 << 20]);
+          Throwable tooLarge =
+              assertThrows(CompletionException.class, () -> result(text.propose(huge))).getCause();
+          assertFalse(assertInstanceOf(MeshException.class, tooLarge).isTemporary());
         });
   }
 }

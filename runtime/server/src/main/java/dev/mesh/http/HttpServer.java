@@ -147,7 +147,7 @@ public final class HttpServer {
 
   public String url() {
     String host = settings.host().contains(":") ? "[" + settings.host() + "]" : settings.host();
-    return "%s://%s:%d"
+    return "%s://%s:%s"
         .formatted(settings.keys().isPresent() ? "https" : "http", host, address().getPort());
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.groups.calls;
 
+import static dev.mesh.persistence.ReplicatedLogException.Reason.TOO_LARGE;
 import static dev.mesh.persistence.ReplicatedLogException.Reason.UNAVAILABLE;
 
 import dev.mesh.groups.calls.LocalCall.Kind;
@@ -57,6 +58,13 @@ public final class RoutedLog implements ReplicatedLog {
   }
 
   private CompletionStage<Applied> propose(GroupId group, LocalCall command) {
+    if (command.bytes.length() > GroupSettings.MAX_COMMAND_BYTES) {
+      command.fail(
+          TOO_LARGE,
+          "a command of %d bytes is larger than %d; split it, or store its data elsewhere"
+              .formatted(command.bytes.length(), GroupSettings.MAX_COMMAND_BYTES));
+      return command;
+    }
     LocalReplica local = replicas.get(group);
     if (local != null && local.isLeader() && writeRefusal.get().isEmpty()) {
       local.propose(command);
