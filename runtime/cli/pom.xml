@@ -99,12 +99,31 @@
   </build>
 
   <profiles>
-    <!-- The tar.gz with its list of components (SBOM). The script bin/mesh builds without them. -->
+    <!-- The tests, and the tar.gz with its list of components (SBOM). The script bin/mesh builds without them. -->
     <profile>
       <id>package</id>
       <activation><property><name>!mesh.quick</name></property></activation>
       <build>
         <plugins>
+          <!-- Simulations run in a JVM of their own, which has the optimizing compiler. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <configuration><excludedGroups>simulation,${mesh.test.excluded}</excludedGroups></configuration>
+              </execution>
+              <execution>
+                <id>simulations</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <groups>simulation</groups>
+                  <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.jvm.opens}</argLine>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>

@@ -2,6 +2,7 @@ package dev.mesh.protocols.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how accusations change the reputation of the peers that make them. */
+@Tag("simulation")
 class ConductTest {
   private static final HeartbeatSettings FAST =
       new HeartbeatSettings(Duration.ofMillis(500), Duration.ofSeconds(2));

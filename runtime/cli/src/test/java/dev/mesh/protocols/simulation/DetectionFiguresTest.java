@@ -3,6 +3,7 @@ package dev.mesh.protocols.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.heartbeat.HeartbeatSettings;
 import dev.mesh.protocols.simulation.DetectionSimulation.Setup;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * mvn -B -pl protocols test -Dtest=DetectionFiguresTest -Dmesh.sim.seeds=200 -Dmesh.sim.peers=1000
  * </pre>
  */
+@Tag("simulation")
 class DetectionFiguresTest {
   private static final HeartbeatSettings DEFAULTS =
       new HeartbeatSettings(Duration.ofSeconds(3), Duration.ofSeconds(10));

@@ -3,6 +3,7 @@ package dev.mesh.protocols.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.gossip.GossipMessage;
 import dev.mesh.protocols.gossip.GossipSettings;
 import dev.mesh.protocols.gossip.PeerFacts;
@@ -13,6 +14,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** Tests the guarantees of gossip in whole meshes. */
+@Tag("simulation")
 class GossipSimulationTest {
   private static final int LIMIT = 100;
   private static final GossipSettings DEFAULT = GossipSettings.DEFAULT;

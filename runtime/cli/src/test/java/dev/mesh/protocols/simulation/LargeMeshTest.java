@@ -2,6 +2,7 @@ package dev.mesh.protocols.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -14,6 +15,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Tests failure detection in meshes where a few observers watch each peer. */
+@Tag("simulation")
 class LargeMeshTest {
   private static final HeartbeatSettings FAST =
       new HeartbeatSettings(Duration.ofMillis(500), Duration.ofSeconds(2));

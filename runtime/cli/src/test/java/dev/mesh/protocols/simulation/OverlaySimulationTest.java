@@ -3,6 +3,7 @@ package dev.mesh.protocols.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.overlay.OverlaySettings;
 import dev.mesh.protocols.simulation.OverlaySimulation.Measured;
 import java.util.List;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the overlay under loss, churn and the failure of many peers. {@link Seeds} says how to run
  * more seeds, and {@code mesh bench gossip} simulates large meshes.
  */
+@Tag("simulation")
 class OverlaySimulationTest {
   private static final OverlaySettings SETTINGS = OverlaySettings.DEFAULT;
   private static final List<Integer> LOSSES = List.of(0, 5, 20);

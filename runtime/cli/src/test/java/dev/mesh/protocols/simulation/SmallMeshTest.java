@@ -3,6 +3,7 @@ package dev.mesh.protocols.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -16,6 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Tests failure detection in meshes where all peers watch each other, with the fast profile. */
+@Tag("simulation")
 class SmallMeshTest {
   private static final HeartbeatSettings FAST =
       new HeartbeatSettings(Duration.ofMillis(500), Duration.ofSeconds(2));
