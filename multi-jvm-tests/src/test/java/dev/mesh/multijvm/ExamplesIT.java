@@ -34,7 +34,8 @@ class ExamplesIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void aClientWithoutPekkoAndTwoAgentsUseAPeer(MeshCluster cluster) throws Exception {
     Predicate<String> clientAndJackson =
-        Pattern.compile("mesh-client|client/target|jackson/core").asPredicate();
+        Pattern.compile("mesh-(client|protocols)|(client|protocols)/target|jackson/core")
+            .asPredicate();
     assertHas("2cf24dba5fb0a30e", java("Remote.java", clientAndJackson, cluster.urls()));
     assumeTrue(Programs.find("python3").isPresent(), "python3 is not installed");
     assertEquals(

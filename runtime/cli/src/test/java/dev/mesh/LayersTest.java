@@ -6,9 +6,9 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -29,7 +29,9 @@ import org.apache.pekko.pattern.Patterns;
 /**
  * Enforces the architecture: no package cycles, and modules and layers that depend downward only.
  */
-@AnalyzeClasses(packages = "dev.mesh", importOptions = {ImportOption.DoNotIncludeTests.class, LayersTest.NoTestJars.class})
+@AnalyzeClasses(
+    packages = "dev.mesh",
+    importOptions = {ImportOption.DoNotIncludeTests.class, LayersTest.NoTestJars.class})
 class LayersTest {
   /** Leaves out the helpers that the tests of other modules share. */
   static final class NoTestJars implements ImportOption {

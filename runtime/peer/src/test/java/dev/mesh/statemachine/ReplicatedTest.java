@@ -2,15 +2,15 @@ package dev.mesh.statemachine;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import dev.mesh.protocols.MeshException;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.MeshException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,7 +2,6 @@ package dev.mesh.protocols.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;

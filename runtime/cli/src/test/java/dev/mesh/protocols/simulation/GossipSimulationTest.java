@@ -3,7 +3,6 @@ package dev.mesh.protocols.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.gossip.GossipMessage;
 import dev.mesh.protocols.gossip.GossipSettings;
 import dev.mesh.protocols.gossip.PeerFacts;
@@ -11,6 +10,7 @@ import dev.mesh.protocols.gossip.aggregation.AggregationMessage;
 import dev.mesh.protocols.simulation.GossipSimulation.Aggregated;
 import dev.mesh.protocols.simulation.GossipSimulation.Spread;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the guarantees of gossip in whole meshes. */

@@ -2,7 +2,6 @@ package dev.mesh.protocols.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -12,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests failure detection in meshes where a few observers watch each peer. */

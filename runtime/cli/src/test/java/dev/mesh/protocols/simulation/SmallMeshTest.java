@@ -3,7 +3,6 @@ package dev.mesh.protocols.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.api.Tag;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests failure detection in meshes where all peers watch each other, with the fast profile. */

@@ -40,6 +40,7 @@ public record GroupSettings(
 
   /** The largest command that fits in an entry, together with the header of its batch. */
   static final int MAX_COMMAND_BYTES = MAX_ENTRY_BYTES - 32;
+
   private static final long MAX_UNCOMMITTED_BYTES = 16L * MIB;
   private static final long MIN_MAX_LOG_BYTES = 64L * MIB;
 
