@@ -1,5 +1,6 @@
 package dev.mesh.node;
 
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 import dev.mesh.Mesh;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
@@ -72,6 +73,11 @@ final class NodeApi implements MeshApi {
     Optional<String> detail =
         Optional.of(condition.detail()).filter(text -> condition.mode() != PeerMode.NORMAL);
     return new Health(condition.mode(), state.self().value(), leader, detail);
+  }
+
+  @Override
+  public Optional<ClassicActorSystemProvider> system() {
+    return node.mesh().map(Mesh::system);
   }
 
   @Override

@@ -50,7 +50,7 @@ public final class McpRoute extends AllDirectives {
             agent.seesAllTools(),
             all ->
                 CompletableFuture.supplyAsync(
-                    () -> new Endpoint(mesh, new Tools(mesh, bodies.system()), all)));
+                    () -> new Endpoint(mesh, new Tools(mesh, bodies.system().dispatcher()), all)));
     return bodies
         .read(request)
         .thenCompose(

@@ -1,5 +1,7 @@
 package dev.mesh.http;
 
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.decision.Decisions;
@@ -112,6 +114,21 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
 
   public void become(PeerMode next) {
     mode = next;
+  }
+
+  @Override
+  public Optional<ClassicActorSystemProvider> system() {
+    return Optional.of(Streams.SYSTEM);
+  }
+
+  /** One actor system runs the watches of all fake peers. It starts at its first use. */
+  private static final class Streams {
+    static final ActorSystem SYSTEM =
+        ActorSystem.create(
+            "fake-streams",
+            ConfigFactory.parseString(
+                    "pekko { daemonic = on, actor.provider = local, library-extensions = [] }")
+                .withFallback(ConfigFactory.defaultReference()));
   }
 
   @Override

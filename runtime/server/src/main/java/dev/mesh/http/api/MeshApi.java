@@ -1,5 +1,6 @@
 package dev.mesh.http.api;
 
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -25,6 +26,9 @@ public interface MeshApi {
 
   /** Returns the current state of the peer. */
   Health health();
+
+  /** Returns the actor system that runs the peer's streams; empty while the peer starts. */
+  Optional<ClassicActorSystemProvider> system();
 
   /** Returns all peers that this peer knows, including itself, ordered by id. */
   List<Peer> peers();

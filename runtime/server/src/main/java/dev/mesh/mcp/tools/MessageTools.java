@@ -91,7 +91,7 @@ final class MessageTools {
             mailbox ->
                 mailbox.messages().isEmpty() && !wait.isZero()
                     ? swarm
-                        .awaitMessage(name, wait, call.system)
+                        .awaitMessage(name, wait, call.system())
                         .thenCompose(over -> swarm.updateMailbox(name, UnaryOperator.identity()))
                     : CompletableFuture.completedStage(mailbox))
         .thenApply(mailbox -> write(name, mailbox));

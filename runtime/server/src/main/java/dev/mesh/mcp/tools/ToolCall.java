@@ -37,14 +37,16 @@ final class ToolCall {
   final MeshApi mesh;
   final Agent agent;
   final ObjectNode arguments;
-  final ClassicActorSystemProvider system;
   private Optional<CompletionStage<String>> session = Optional.empty();
 
-  ToolCall(MeshApi mesh, Agent agent, ObjectNode arguments, ClassicActorSystemProvider system) {
+  ToolCall(MeshApi mesh, Agent agent, ObjectNode arguments) {
     this.mesh = mesh;
     this.agent = agent;
     this.arguments = arguments;
-    this.system = system;
+  }
+
+  ClassicActorSystemProvider system() {
+    return mesh.system().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 
   /** Returns whether the agent can hold tasks. */

@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,11 +69,11 @@ public final class Tools {
   private final Config descriptions =
       ConfigFactory.parseResources(Tools.class, "/mcp-tools.conf").resolve();
   private final MeshApi mesh;
-  private final ClassicActorSystemProvider system;
+  private final Executor threads;
 
-  public Tools(MeshApi mesh, ClassicActorSystemProvider system) {
+  public Tools(MeshApi mesh, Executor threads) {
     this.mesh = mesh;
-    this.system = system;
+    this.threads = threads;
   }
 
   private static Stream<Tool> tools(boolean all) {
@@ -114,8 +113,7 @@ public final class Tools {
   public CompletionStage<ObjectNode> call(Agent agent, String name, ObjectNode arguments) {
     Tool tool = tools(true).filter(it -> it.name().equals(name)).findAny().orElseThrow();
     Set<String> known = descriptions.getObject(name + ".inputSchema.properties").keySet();
-    ToolCall call = new ToolCall(mesh, agent, arguments.deepCopy().retain(known), system);
-    Executor threads = system.classicSystem().dispatcher();
+    ToolCall call = new ToolCall(mesh, agent, arguments.deepCopy().retain(known));
     return CompletableFuture.completedFuture(tool.role())
         .thenAccept(agent.caller()::checkRole)
         .thenCompose(allowed -> call.renewLease())
@@ -147,7 +145,7 @@ public final class Tools {
 
   /** Renews an agent's lease without calling a tool. */
   public CompletionStage<?> renewLease(Agent agent) {
-    return new ToolCall(mesh, agent, JsonResponses.object(), system).renewLease();
+    return new ToolCall(mesh, agent, JsonResponses.object()).renewLease();
   }
 
   /**
