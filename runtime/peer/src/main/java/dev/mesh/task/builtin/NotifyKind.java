@@ -9,7 +9,6 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TypedHandler;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.NotifySettings;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -17,9 +16,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -27,8 +24,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 
 /**
  * Notifies a URL that a task has ended: posts {@code {"id", "kind", "status"}}. The header {@value
@@ -48,7 +43,12 @@ public final class NotifyKind implements TypedHandler<Notification> {
   public NotifyKind(Tasks tasks, NotifySettings settings) {
     this.tasks = tasks;
     this.settings = settings;
-    this.http = HttpClient.newBuilder().connectTimeout(TIMEOUT).sslContext(tls()).build();
+    // By default the JDK asks for an upgrade to HTTP/2, and some servers then drop the body.
+    this.http =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(TIMEOUT)
+            .build();
   }
 
   @Override
@@ -97,27 +97,5 @@ public final class NotifyKind implements TypedHandler<Notification> {
       throw new IllegalStateException(url + " answered with status " + status);
     }
     return status;
-  }
-
-  /**
-   * Returns a TLS context with the JDK's default CA certificates. The script {@code bin/mesh}
-   * starts peers without a trust store, because only this class needs one. In that case, this
-   * method loads the certificates itself.
-   */
-  private static SSLContext tls() {
-    try {
-      if (!"NONE".equals(System.getProperty("javax.net.ssl.trustStore"))) {
-        return SSLContext.getDefault();
-      }
-      Path file = Path.of(System.getProperty("java.home"), "lib", "security", "cacerts");
-      TrustManagerFactory trust =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(KeyStore.getInstance(file.toFile(), (char[]) null));
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
-      return context;
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("cannot read the certificates of the JDK", e);
-    }
   }
 }
