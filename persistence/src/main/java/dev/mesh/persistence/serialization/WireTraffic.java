@@ -9,8 +9,9 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * Counts the {@link WireMessage}s that this actor system has sent. Pekko's own messages and the
- * streams between replicas are not included. A Pekko extension; thread-safe.
+ * Counts the messages that this actor system has sent: its {@link WireMessage}s, and the messages
+ * on the streams between replicas. The messages of Pekko itself and of pBFT are not included. A
+ * Pekko extension; thread-safe.
  */
 public final class WireTraffic implements Extension {
   private static final Id ID = new Id();
@@ -42,6 +43,11 @@ public final class WireTraffic implements Extension {
 
   void countSent() {
     sent.increment();
+  }
+
+  /** Counts messages that were sent without Pekko's remoting. */
+  public void countSent(int messages) {
+    sent.add(messages);
   }
 
   /** Returns the number of messages sent since the actor system was started. */

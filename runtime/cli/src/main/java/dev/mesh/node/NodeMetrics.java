@@ -98,6 +98,7 @@ final class NodeMetrics {
               put(Metric.RUNNING, facts.stream().mapToLong(it -> it.load().running()).sum());
               put(Metric.RESOURCE_UTILISATION, PERCENT * load.utilisation());
               put(Metric.LOAD_VARIANCE, load.variance());
+              put(Metric.LOAD_VARIANCE_ROOT, Math.sqrt(load.variance()));
               put(Metric.HOTSPOTS, load.hotspots());
             });
     facts.stream()

@@ -6,6 +6,7 @@ import dev.mesh.groups.link.LinkMessage;
 import dev.mesh.groups.link.LinkResolver;
 import dev.mesh.groups.link.LinkTransport;
 import dev.mesh.groups.link.ServiceMessages;
+import dev.mesh.persistence.serialization.WireTraffic;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -53,7 +54,7 @@ final class ReplicaStreams implements AutoCloseable {
                 settings.linkPort(),
                 settings.maxFrameBytes()),
             loop,
-            host());
+            host(WireTraffic.get(context.getSystem())));
     resolver =
         context.spawn(
             LinkResolver.create(environment.self(), network.refs(), links),
@@ -69,7 +70,7 @@ final class ReplicaStreams implements AutoCloseable {
     return DispatcherSelector.fromConfig(EventLoop.DISPATCHER);
   }
 
-  private LinkTransport.Host host() {
+  private LinkTransport.Host host(WireTraffic traffic) {
     return new LinkTransport.Host() {
       @Override
       public void onMessage(PeerId from, LinkMessage message) {
@@ -82,6 +83,11 @@ final class ReplicaStreams implements AutoCloseable {
       @Override
       public void onMessage(PeerId from, Bytes message) {
         services.onMessage(from, message);
+      }
+
+      @Override
+      public void onSent(int messages) {
+        traffic.countSent(messages);
       }
 
       @Override

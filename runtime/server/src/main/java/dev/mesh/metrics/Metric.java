@@ -21,11 +21,11 @@ public enum Metric {
   THROUGHPUT(
       "network.messagesPerSecond",
       "mesh_messages_per_second",
-      "Messages that this peer's actors send, without the streams between replicas."),
+      "Messages that this peer sends to other peers, including those of Raft."),
   MESSAGES_SENT(
       "network.messagesSent",
       "mesh_messages_sent_total",
-      "Messages that this peer's actors have sent, without the streams between replicas."),
+      "Messages that this peer has sent to other peers, including those of Raft."),
   READ_ONLY_PERIODS(
       "network.readOnlySpells",
       "mesh_read_only_spells_total",
@@ -69,6 +69,11 @@ public enum Metric {
       "load.variance",
       "mesh_load_variance",
       "Variance of the peers' loads; a load is a peer's number of tasks per slot."),
+  /** The square root of {@link #LOAD_VARIANCE}. A search for "load variance" finds both. */
+  LOAD_VARIANCE_ROOT(
+      "load.standardDeviation",
+      "mesh_load_standard_deviation",
+      "Standard deviation of the peers' loads, in tasks per slot."),
   HOTSPOTS(
       "load.hotspots",
       "mesh_load_hotspots",

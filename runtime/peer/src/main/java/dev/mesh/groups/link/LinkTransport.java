@@ -136,6 +136,9 @@ public final class LinkTransport implements AutoCloseable {
     /** Receives a message of a service. */
     void onMessage(PeerId from, Bytes message);
 
+    /** Learns that messages were handed to a stream, which may still lose them. */
+    default void onSent(int messages) {}
+
     /** Looks for the address of a peer, and then calls {@link LinkTransport#connect}. */
     void resolve(PeerId peer);
 
@@ -263,11 +266,13 @@ public final class LinkTransport implements AutoCloseable {
   /** Sends several messages in one frame, which costs little more than one message. */
   public void send(PeerId to, List<LinkMessage> messages) {
     send(to, allocator -> LinkFrames.messages(allocator, messages));
+    host.onSent(messages.size());
   }
 
   /** Sends a message of a service. It may be lost. */
   void send(PeerId to, Bytes message) {
     send(to, allocator -> LinkFrames.service(allocator, message));
+    host.onSent(1);
   }
 
   private void send(PeerId to, Link.Frame message) {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Endpoints of streams over real sockets, each with its own event loop. */
 final class LinkEndpoints implements AutoCloseable {
@@ -73,6 +74,7 @@ final class LinkEndpoints implements AutoCloseable {
     final List<Bytes> serviceMessages = new CopyOnWriteArrayList<>();
     volatile long folderStamp;
     volatile long minFolderStamp;
+    final AtomicInteger sent = new AtomicInteger();
     final EventLoop loop;
     final LinkTransport links;
 
@@ -91,6 +93,11 @@ final class LinkEndpoints implements AutoCloseable {
                   tls),
               loop,
               this);
+    }
+
+    @Override
+    public void onSent(int messages) {
+      sent.addAndGet(messages);
     }
 
     @Override

@@ -70,6 +70,16 @@ class LinkTransportTest {
   }
 
   @Test
+  void countsEachMessageOfAFrame() {
+    LinkEndpoints.Endpoint a = endpoints.open(A);
+    endpoints.open(B);
+    LinkMessage beat = LinkEndpoints.wrap(heartbeat(1));
+    a.loop.execute(() -> a.links.send(B, List.of(beat, beat, beat)));
+    a.sendToService(B, Bytes.utf8("call"));
+    await().until(() -> a.sent.get() == 4);
+  }
+
+  @Test
   void reconnectsAfterAMessageThatIsTooLarge() {
     LinkEndpoints.Endpoint a = endpoints.open(A);
     LinkEndpoints.Endpoint b = endpoints.open(B);
