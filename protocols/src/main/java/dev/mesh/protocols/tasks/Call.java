@@ -105,9 +105,16 @@ public sealed interface Call {
    * Asks for the tasks that a {@link Claim} could get now, and for the tasks that a session holds.
    *
    * @param kinds the kinds of tasks to list; empty for all kinds
+   * @param capabilities what the program offers. If present, the list has only the tasks that a
+   *     claim without an id gets, in the order of such claims
    * @param limit the maximum number of tasks in each of the two lists
    */
-  record ListReady(long number, Set<String> kinds, Optional<String> session, int limit)
+  record ListReady(
+      long number,
+      Set<String> kinds,
+      Optional<Set<String>> capabilities,
+      Optional<String> session,
+      int limit)
       implements Call {}
 
   /** Assigns a waiting task to a specific peer. */

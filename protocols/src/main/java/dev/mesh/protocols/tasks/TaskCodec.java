@@ -22,7 +22,9 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +57,13 @@ public final class TaskCodec {
   private static final int CLAIMED = 7;
   private static final int READY = 8;
 
+  /**
+   * The prefix of a capability among the kinds of a {@link Call.ListReady}. The prefix alone says
+   * that the call has capabilities, even if none follows. No kind begins with it, so a leader of an
+   * earlier release answers as if the call had none.
+   */
+  private static final String OFFERS = "+";
+
   private TaskCodec() {}
 
   // ---- calls
@@ -76,11 +85,7 @@ public final class TaskCodec {
       out.optionalText(it.filter().after());
       out.optionalText(it.filter().group());
     } else if (call instanceof Call.ListReady it) {
-      out.u8(LIST_READY)
-          .i64(it.number())
-          .texts(it.kinds())
-          .optionalText(it.session())
-          .i32(it.limit());
+      write(it, out.u8(LIST_READY).i64(it.number()));
     } else if (call instanceof Call.SetPaused it) {
       out.u8(PAUSE).i64(it.number()).text(it.kind()).flag(it.paused());
     } else if (call instanceof Call.GetPaused it) {
@@ -121,8 +126,7 @@ public final class TaskCodec {
         Optional<String> after = in.optionalText();
         yield new Call.ListTasks(number, new Filter(phase, limit, after, in.optionalText()));
       }
-      case LIST_READY ->
-          new Call.ListReady(number, Set.copyOf(in.texts()), in.optionalText(), in.i32());
+      case LIST_READY -> readListReady(number, in);
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
@@ -136,6 +140,31 @@ public final class TaskCodec {
       case CANCEL_GROUP -> new Call.CancelGroup(number, in.text());
       default -> throw unknown("call", code);
     };
+  }
+
+  private static void write(Call.ListReady call, BinaryWriter out) {
+    List<String> names = new ArrayList<>(call.kinds());
+    if (call.capabilities().isPresent()) {
+      names.add(OFFERS);
+      call.capabilities().get().forEach(it -> names.add(OFFERS + it));
+    }
+    out.texts(names).optionalText(call.session()).i32(call.limit());
+  }
+
+  private static Call.ListReady readListReady(long number, BinaryReader in) {
+    List<String> names = in.texts();
+    Set<String> kinds = new HashSet<>();
+    Set<String> offered = new HashSet<>();
+    for (String name : names) {
+      if (!name.startsWith(OFFERS)) {
+        kinds.add(name);
+      } else if (!name.equals(OFFERS)) {
+        offered.add(name.substring(OFFERS.length()));
+      }
+    }
+    Optional<Set<String>> capabilities =
+        names.contains(OFFERS) ? Optional.of(offered) : Optional.empty();
+    return new Call.ListReady(number, kinds, capabilities, in.optionalText(), in.i32());
   }
 
   private static void write(Wanted wanted, BinaryWriter out) {

@@ -34,6 +34,33 @@ public interface TaskClaims {
   /** The answer of {@link #ready}. */
   record Ready(List<Preview> ready, List<Preview> held) {}
 
+  /**
+   * Returns the tasks that claims with these kinds and capabilities would get now, in the order in
+   * which they would get them, and the tasks that a session holds. Each list has at most {@value
+   * #MAX_READY} tasks. The default implementation ignores the capabilities.
+   *
+   * @param kinds the kinds of the claimable tasks; empty for all
+   */
+  default CompletionStage<Claimable> claimable(
+      Set<String> kinds, Set<String> capabilities, Optional<String> session) {
+    return ready(kinds, session)
+        .thenApply(
+            it ->
+                new Claimable(
+                    it.ready(),
+                    it.ready().size() == MAX_READY,
+                    it.held(),
+                    it.held().size() == MAX_READY));
+  }
+
+  /**
+   * The answer of {@link #claimable}.
+   *
+   * @param moreReady whether more tasks are ready than the list has
+   * @param moreHeld whether the session holds more tasks than the list has
+   */
+  record Claimable(List<Preview> ready, boolean moreReady, List<Preview> held, boolean moreHeld) {}
+
   /** A task with the first 400 bytes of its payload. */
   record Preview(String id, String kind, int priority, Bytes payload) {}
 

@@ -211,6 +211,12 @@ public final class DeferredTasks implements Tasks {
     }
 
     @Override
+    public CompletionStage<Claimable> claimable(
+        Set<String> kinds, Set<String> capabilities, Optional<String> session) {
+      return whenReady(tasks -> tasks.claims().claimable(kinds, capabilities, session));
+    }
+
+    @Override
     public CompletionStage<TaskView> renew(String id, long token, Optional<String> progress) {
       return whenReady(tasks -> tasks.claims().renew(id, token, progress));
     }

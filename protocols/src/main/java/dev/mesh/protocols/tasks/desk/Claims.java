@@ -31,8 +31,16 @@ final class Claims {
   private static final int MAX_ANSWER_BYTES = 256 * 1024;
 
   private static final int PREVIEW_BYTES = 400;
-  private static final Comparator<Preview> BY_PRIORITY =
-      Comparator.comparingInt(Preview::priority).reversed().thenComparing(Preview::id);
+  private static final Comparator<Listed> BY_PRIORITY =
+      Comparator.<Listed>comparingInt(it -> -it.spec().priority())
+          .thenComparing(it -> it.task().id());
+  private static final Comparator<Listed> BY_PLACE =
+      Comparator.<Listed>comparingLong(it -> WaitingTasks.place(it.task(), it.spec()))
+          .thenComparingLong(it -> it.task().order())
+          .thenComparing(it -> it.task().id());
+
+  /** A task that {@link #listReady} may list. */
+  private record Listed(TaskRecord task, TaskSpec spec) {}
 
   /** A claim that has no task yet. */
   private record Waiting(PeerId caller, Claim claim, long until) {}
@@ -104,22 +112,33 @@ final class Claims {
   }
 
   Answer.Ready listReady(Call.ListReady call) {
-    TreeSet<Preview> ready = new TreeSet<>(BY_PRIORITY);
+    Comparator<Listed> order = call.capabilities().isPresent() ? BY_PLACE : BY_PRIORITY;
+    TreeSet<Listed> ready = new TreeSet<>(order);
     List<Preview> held = new ArrayList<>();
     for (TaskRecord task : state.openTasks()) {
-      Preview preview = preview(task);
+      Listed next = new Listed(task, task.content().readSpec());
       if (isHeldUnder(call.session(), task) && held.size() < call.limit()) {
-        held.add(preview);
-      } else if ((call.kinds().isEmpty() || call.kinds().contains(preview.kind()))
-          && (ready.size() < call.limit() || BY_PRIORITY.compare(preview, ready.last()) < 0)
-          && queue.isReady(task, preview.kind())) {
-        ready.add(preview);
+        held.add(preview(task));
+      } else if ((ready.size() < call.limit() || order.compare(next, ready.last()) < 0)
+          && isReadyFor(call, next)) {
+        ready.add(next);
         if (ready.size() > call.limit()) {
           ready.pollLast();
         }
       }
     }
-    return new Answer.Ready(call.number(), List.copyOf(ready), held);
+    return new Answer.Ready(
+        call.number(), ready.stream().map(it -> preview(it.task())).toList(), held);
+  }
+
+  private boolean isReadyFor(Call.ListReady call, Listed it) {
+    String kind = Requirement.kindOf(it.spec().requirement());
+    return (call.kinds().isEmpty() || call.kinds().contains(kind))
+        && queue.isReady(it.task(), kind)
+        && call.capabilities()
+            .map(offered -> new Call.Wanted(Set.of(kind), offered, Optional.empty(), 1))
+            .map(wanted -> wanted.accepts(Requirement.fromBytes(it.spec().requirement())))
+            .orElse(true);
   }
 
   private static Preview preview(TaskRecord task) {

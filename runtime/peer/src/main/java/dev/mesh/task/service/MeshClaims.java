@@ -148,15 +148,37 @@ final class MeshClaims implements TaskClaims {
 
   @Override
   public CompletionStage<Ready> ready(Set<String> kinds, Optional<String> session) {
+    return listReady(kinds, Optional.empty(), session)
+        .thenApply(answer -> new Ready(previews(answer.ready()), previews(answer.held())));
+  }
+
+  @Override
+  public CompletionStage<Claimable> claimable(
+      Set<String> kinds, Set<String> capabilities, Optional<String> session) {
+    return listReady(kinds, Optional.of(Set.copyOf(capabilities)), session)
+        .thenApply(
+            answer ->
+                new Claimable(
+                    previews(answer.ready()),
+                    answer.ready().size() > MAX_READY,
+                    previews(answer.held()),
+                    answer.held().size() > MAX_READY));
+  }
+
+  /** Asks for one task more than a list may have, to learn whether the list is whole. */
+  private CompletionStage<Answer.Ready> listReady(
+      Set<String> kinds, Optional<Set<String>> capabilities, Optional<String> session) {
     kinds.forEach(Task::checkKind);
     return ledger
-        .call(number -> new Call.ListReady(number, kinds, session, MAX_READY), Duration.ZERO)
-        .thenApply(Answer.Ready.class::cast)
-        .thenApply(answer -> new Ready(previews(answer.ready()), previews(answer.held())));
+        .call(
+            number -> new Call.ListReady(number, kinds, capabilities, session, MAX_READY + 1),
+            Duration.ZERO)
+        .thenApply(Answer.Ready.class::cast);
   }
 
   private static List<Preview> previews(List<Answer.Preview> tasks) {
     return tasks.stream()
+        .limit(MAX_READY)
         .map(it -> new Preview(it.id(), it.kind(), it.priority(), it.payload()))
         .toList();
   }
