@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.apiguardian.api.API;
 
 /**
- * Reads server-sent events from a peer. If the connection breaks, the next read resumes after the
- * last event received. Used by one thread.
+ * Reads server-sent events from a peer. If the connection breaks or falls silent, the next read
+ * resumes after the last event received. Used by one thread.
  */
 @API(status = API.Status.INTERNAL)
 public final class EventStream {
@@ -24,11 +24,19 @@ public final class EventStream {
   private static final String ID = "id: ";
   private static final String DATA = "data: ";
 
+  /** The most connections in a row that may end without a line. */
+  private static final int MAX_EMPTY = 3;
+
   private final MeshClient client;
   private final String path;
   private final BiConsumer<String, ObjectNode> listener;
   private String event = "";
+  private String id = "";
+
+  /** The id of the last event that has arrived whole. */
   private String lastId = "";
+
+  private boolean hasContent;
 
   /**
    * @param listener receives the name and the data of each event
@@ -49,7 +57,8 @@ public final class EventStream {
    */
   public boolean read() throws IOException {
     Map<String, String> headers = lastId.isEmpty() ? Map.of() : Map.of("Last-Event-ID", lastId);
-    boolean hasContent = false;
+    hasContent = false;
+    id = lastId;
     try (InputStream stream = client.stream(path, headers);
         BufferedReader lines =
             new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
@@ -66,30 +75,32 @@ public final class EventStream {
    * answers.
    */
   public void follow(Consumer<String> onBreak) {
-    boolean hasContent = true;
-    while (hasContent) {
+    for (int empty = 0; empty < MAX_EMPTY; empty = hasContent ? 0 : empty + 1) {
       try {
-        hasContent = read();
+        read();
       } catch (IOException e) {
         onBreak.accept(
             "mesh: the connection broke (%s); connecting again".formatted(Causes.describe(e)));
       }
     }
     throw new ClientException(
-        Reason.UNAVAILABLE, "the peer closes each stream at once; name another peer with --mesh");
+        Reason.UNAVAILABLE, "the peer sends nothing on its streams; name another peer with --mesh");
   }
 
   private void readLine(String line) {
     if (line.startsWith(EVENT)) {
       event = line.substring(EVENT.length());
     } else if (line.startsWith(ID)) {
-      lastId = line.substring(ID.length());
+      id = line.substring(ID.length());
     } else if (line.startsWith(DATA)) {
       ObjectNode data = parse(line.substring(DATA.length()));
       if (event.equals("error")) {
         throw new ClientException(Reason.FAILED, data.path("message").asText());
       }
+      lastId = id;
       listener.accept(event, data);
+    } else if (line.isEmpty()) {
+      lastId = id;
     }
   }
 

@@ -14,6 +14,8 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
 import org.apiguardian.api.API;
 
 /**
@@ -22,6 +24,8 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.INTERNAL)
 public final class ExactJson {
+  private static final Pattern LONE_SURROGATE = Pattern.compile("\\p{Cs}");
+
   private ExactJson() {}
 
   /**
@@ -39,6 +43,13 @@ public final class ExactJson {
                 .addDeserializer(JsonNode.class, new TreeReader<>(JsonNode.class))
                 .addDeserializer(ObjectNode.class, new TreeReader<>(ObjectNode.class))
                 .addDeserializer(ArrayNode.class, new TreeReader<>(ArrayNode.class)));
+  }
+
+  /** Writes a tree as text that UTF-8 can hold: only lone surrogates become escapes. */
+  static String text(JsonNode tree) {
+    return LONE_SURROGATE
+        .matcher(tree.toString())
+        .replaceAll(it -> "\\\\u" + HexFormat.of().toHexDigits(it.group().charAt(0)));
   }
 
   /** Reads trees. The parser bounds their depth, and so the recursion. */

@@ -16,7 +16,7 @@ import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,8 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
 
@@ -40,7 +42,7 @@ import javax.net.ssl.SSLHandshakeException;
  * with a matching reason. Thread-safe.
  */
 public final class MeshClient {
-  static final ObjectMapper MAPPER = new ObjectMapper();
+  static final ObjectMapper MAPPER = ExactJson.newMapper();
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
   private static final long PAUSE_MILLIS = 200;
@@ -75,7 +77,7 @@ public final class MeshClient {
   }
 
   /**
-   * @param answerTimeout how long to wait for each answer before another peer is asked
+   * @param answerTimeout how long to wait for each whole answer before another peer is asked
    */
   public MeshClient(
       List<URI> peers, Credentials credentials, Duration retryTimeout, Duration answerTimeout) {
@@ -108,7 +110,9 @@ public final class MeshClient {
   public JsonNode post(String path, Supplier<JsonNode> body, Duration wait) {
     BodyPublisher content =
         BodyPublishers.ofInputStream(
-            () -> new ByteArrayInputStream(body.get().toString().getBytes(StandardCharsets.UTF_8)));
+            () ->
+                new ByteArrayInputStream(
+                    ExactJson.text(body.get()).getBytes(StandardCharsets.UTF_8)));
     return json(send(new Call("POST", path, wait, JSON, content)));
   }
 
@@ -121,7 +125,7 @@ public final class MeshClient {
   }
 
   private JsonNode send(String method, String path, JsonNode body) {
-    BodyPublisher content = BodyPublishers.ofString(body.toString());
+    BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
     return json(send(new Call(method, path, Duration.ZERO, JSON, content)));
   }
 
@@ -140,7 +144,7 @@ public final class MeshClient {
    */
   public List<JsonNode> postLines(String path, List<? extends JsonNode> lines) {
     StringBuilder body = new StringBuilder();
-    lines.forEach(line -> body.append(line).append('\n'));
+    lines.forEach(line -> body.append(ExactJson.text(line)).append('\n'));
     BodyPublisher content = BodyPublishers.ofString(body.toString());
     String text = send(new Call("POST", path, Duration.ZERO, NDJSON, content));
     List<JsonNode> answers = text.lines().map(MeshClient::json).toList();
@@ -166,7 +170,7 @@ public final class MeshClient {
       String method, String path, Map<String, String> headers, byte[] body) {
     BodyPublisher content = BodyPublishers.ofByteArray(body);
     Call call = new Call(method, path, Duration.ZERO, OCTETS, content, headers, false);
-    return send(call, BodyHandlers.ofByteArray(), bytes -> bytes);
+    return exchange(call);
   }
 
   /** Sends a write like {@link #write}, and returns its answer as JSON. */
@@ -188,7 +192,7 @@ public final class MeshClient {
             MCP + query,
             Duration.ZERO,
             JSON,
-            BodyPublishers.ofString(message),
+            BodyPublishers.ofString(Urls.checkUnicode(message)),
             headers,
             false));
   }
@@ -196,20 +200,45 @@ public final class MeshClient {
   /** Sends a GET request, and returns the answer with its headers and raw bytes. */
   public HttpResponse<byte[]> read(String path) {
     Call call = new Call("GET", path, Duration.ZERO, OCTETS, BodyPublishers.noBody());
-    return send(call, BodyHandlers.ofByteArray(), bytes -> bytes);
+    return exchange(call);
   }
 
   /**
    * Sends a GET request, and returns the answer as a stream, which may be endless. The caller must
-   * close the stream.
+   * close the stream. If the peer is silent for the answer time-out, a read fails and the next
+   * request goes to another peer. Peers send a keep-alive at least every 25 s.
    */
   InputStream stream(String path, Map<String, String> headers) {
     Call call = new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), headers, true);
-    return send(call, BodyHandlers.ofInputStream(), MeshClient::readAll).body();
+    IntFunction<BodyHandler<InputStream>> handler =
+        peer -> {
+          BodyHandler<byte[]> refusal = wholeBody(call);
+          return head ->
+              head.statusCode() < 300
+                  ? new LiveBody(answerTimeout, () -> leave(peer))
+                  : BodySubscribers.mapping(refusal.apply(head), ByteArrayInputStream::new);
+        };
+    return send(call, handler, MeshClient::readAll).body();
+  }
+
+  private HttpResponse<byte[]> exchange(Call call) {
+    return send(call, peer -> wholeBody(call), bytes -> bytes);
+  }
+
+  /** Returns the handler for an attempt that begins now. */
+  private BodyHandler<byte[]> wholeBody(Call call) {
+    long deadlineNanos =
+        System.nanoTime() + TimeUnit.NANOSECONDS.convert(answerTimeout.plus(call.maxWait()));
+    return head -> new BodyDeadline(deadlineNanos - System.nanoTime());
+  }
+
+  /** Turns to the next peer, unless another thread has done so. */
+  private void leave(int peer) {
+    current.compareAndSet(peer, (peer + 1) % peers.size());
   }
 
   private String send(Call call) {
-    byte[] body = send(call, BodyHandlers.ofByteArray(), bytes -> bytes).body();
+    byte[] body = exchange(call).body();
     return new String(body, StandardCharsets.UTF_8);
   }
 
@@ -217,9 +246,11 @@ public final class MeshClient {
    * Returns the first successful answer. When the retry time-out expires, throws an exception that
    * says why each peer failed.
    *
+   * @param handler makes the body handler for an attempt at the peer with this index
    * @param content reads the bytes of a body
    */
-  private <T> HttpResponse<T> send(Call call, BodyHandler<T> handler, Function<T, byte[]> content) {
+  private <T> HttpResponse<T> send(
+      Call call, IntFunction<BodyHandler<T>> handler, Function<T, byte[]> content) {
     long start = System.nanoTime();
     List<Failure> round = new ArrayList<>();
     boolean outcomeKnown = true; // false once any attempt may have changed something
@@ -227,7 +258,7 @@ public final class MeshClient {
       int peer = current.get();
       Failure failure;
       try {
-        HttpResponse<T> response = http.send(request(peers.get(peer), call), handler);
+        HttpResponse<T> response = http.send(request(peers.get(peer), call), handler.apply(peer));
         reached = true;
         if (response.statusCode() < 300 || isRpcError(call, response)) {
           return response;
@@ -248,7 +279,7 @@ public final class MeshClient {
       } catch (InterruptedException e) {
         throw ClientException.interrupted();
       }
-      current.compareAndSet(peer, (peer + 1) % peers.size());
+      leave(peer);
       round.add(failure);
       if (round.size() == peers.size()) {
         if (!reached || System.nanoTime() - start >= retryTimeout.toNanos()) {

@@ -9,8 +9,22 @@ import org.apiguardian.api.API;
 public final class Urls {
   private Urls() {}
 
-  /** Encodes {@code text} as one segment of a path, or one value of a query. */
+  /**
+   * Encodes {@code text} as one segment of a path, or one value of a query.
+   *
+   * @throws ClientException if the text has a lone surrogate
+   */
   public static String encode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    return URLEncoder.encode(checkUnicode(text), StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  /** Refuses a text that UTF-8 cannot hold, because Java would send a question mark instead. */
+  static String checkUnicode(String text) {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      throw new ClientException(
+          ClientException.Reason.INVALID,
+          "'%.100s' has half of a surrogate pair; send whole characters".formatted(text));
+    }
+    return text;
   }
 }

@@ -1,0 +1,66 @@
+package dev.mesh.client;
+
+import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.net.http.HttpTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A body that must arrive whole by a deadline. The JDK's own time-out ends with the headers. A late
+ * body fails with {@link HttpTimeoutException}, and its connection is closed.
+ */
+final class BodyDeadline implements BodySubscriber<byte[]> {
+  private final BodySubscriber<byte[]> bytes = BodySubscribers.ofByteArray();
+  private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+  private final CompletionStage<byte[]> body;
+
+  BodyDeadline(long leftNanos) {
+    this.body =
+        bytes
+            .getBody()
+            .toCompletableFuture()
+            .orTimeout(leftNanos, TimeUnit.NANOSECONDS)
+            .exceptionallyCompose(this::fail);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // cancelling has no result
+  private CompletionStage<byte[]> fail(Throwable cause) {
+    if (!(cause instanceof TimeoutException)) {
+      return CompletableFuture.failedStage(cause);
+    }
+    subscription.thenAccept(Flow.Subscription::cancel);
+    return CompletableFuture.failedStage(new HttpTimeoutException("the answer has stalled"));
+  }
+
+  @Override
+  public CompletionStage<byte[]> getBody() {
+    return body;
+  }
+
+  @Override
+  public void onSubscribe(Flow.Subscription connection) {
+    bytes.onSubscribe(connection);
+    subscription.complete(connection);
+  }
+
+  @Override
+  public void onNext(List<ByteBuffer> part) {
+    bytes.onNext(part);
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    bytes.onError(failure);
+  }
+
+  @Override
+  public void onComplete() {
+    bytes.onComplete();
+  }
+}
