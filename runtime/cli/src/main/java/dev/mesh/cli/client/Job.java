@@ -11,6 +11,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -26,10 +28,11 @@ import java.util.stream.Collectors;
 /**
  * Submits many tasks and tracks them until they end.
  *
- * <p>Tasks are submitted in batches, and at most {@value #MAX_OPEN} are open (submitted but not
- * ended) at once. The client chooses their ids, so it can safely repeat a submission whose outcome
- * is unknown. Tasks that the mesh cannot accept at the moment are submitted again until the retry
- * time-out expires.
+ * <p>Tasks are submitted as they arrive, in {@link Batches}. One batch is under way at a time,
+ * because a task may wait for an earlier one. At most {@value #MAX_OPEN} are open (submitted but
+ * not ended) at once. The client chooses their ids, so it can safely repeat a submission whose
+ * outcome is unknown. Tasks that the mesh cannot accept at the moment are submitted again until the
+ * retry time-out expires.
  */
 public final class Job {
   /** Receives the outcome of each task, on several threads. */
@@ -47,19 +50,14 @@ public final class Job {
     void lost(String id, String reason);
   }
 
-  /**
-   * The way in which a job submits and reports its tasks.
-   *
-   * @param inOrder whether the outcomes are reported in the order of submission
-   * @param oneByOne whether each task is submitted before the next one is created, which is slower
-   *     than submitting batches
-   */
-  public record Mode(boolean inOrder, boolean oneByOne) {}
+  /** The order in which a job reports the outcomes. */
+  public enum Order {
+    AS_ENDED,
+    AS_SUBMITTED
+  }
 
   public static final int MAX_OPEN = 1_000;
 
-  private static final int BATCH_TASKS = 200;
-  private static final int BATCH_CHARS = 256 * 1024;
   private static final int POLLERS = 8;
   private static final Duration POLL_WAIT = Duration.ofMillis(250);
 
@@ -80,7 +78,6 @@ public final class Job {
   private final MeshClient client;
   private final Duration retryTimeout;
   private final Listener listener;
-  private final int batchTasks;
   private final Optional<ReportOrder> order;
   private final Semaphore places = new Semaphore(MAX_OPEN);
 
@@ -99,32 +96,45 @@ public final class Job {
    * @param client the client for all requests; it must have been created with the same {@code
    *     retryTimeout}
    */
-  public Job(MeshClient client, Duration retryTimeout, Listener listener, Mode mode) {
+  public Job(MeshClient client, Duration retryTimeout, Listener listener, Order order) {
     this.client = client;
     this.retryTimeout = retryTimeout;
     this.listener = listener;
-    this.batchTasks = mode.oneByOne() ? 1 : BATCH_TASKS;
-    this.order = mode.inOrder() ? Optional.of(new ReportOrder()) : Optional.empty();
+    this.order = order == Order.AS_SUBMITTED ? Optional.of(new ReportOrder()) : Optional.empty();
   }
 
-  /** Creates a job that submits tasks in batches and reports each outcome as soon as it arrives. */
+  /** Creates a job that reports each outcome as soon as it arrives. */
   public Job(MeshClient client, Duration retryTimeout, Listener listener) {
-    this(client, retryTimeout, listener, new Mode(false, false));
+    this(client, retryTimeout, listener, Order.AS_ENDED);
   }
 
   /**
    * Runs the tasks and returns when each has ended, was refused or is lost.
    *
-   * @param tasks the tasks to run; each must have an {@code id}
+   * @param tasks the tasks to run; each must have an {@code id}. Another thread reads them. If it
+   *     fails, the earlier tasks still run, and this method then throws that failure
    * @throws ClientException if no peer answers any more
    */
   public void run(Iterator<ObjectNode> tasks) {
-    follow(
-        () -> {
-          while (tasks.hasNext()) {
-            submit(nextBatch(tasks));
-          }
-        });
+    Batches batches = new Batches();
+    ExecutorService reader = Executors.newSingleThreadExecutor(Job::daemon);
+    try {
+      CompletableFuture<Void> reading =
+          CompletableFuture.runAsync(() -> batches.fill(tasks), reader);
+      follow(
+          () -> {
+            while (batches.hasMore()) {
+              List<ObjectNode> batch = batches.take(PAUSE_MILLIS);
+              awaitRoom(batch.size());
+              submit(batch);
+            }
+          });
+      reading.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    } finally {
+      reader.shutdownNow();
+    }
   }
 
   /** Runs failed tasks again, and returns when each has ended. */
@@ -204,19 +214,6 @@ public final class Job {
     Thread thread = new Thread(work, "mesh-job");
     thread.setDaemon(true);
     return thread;
-  }
-
-  private List<ObjectNode> nextBatch(Iterator<ObjectNode> tasks) {
-    List<ObjectNode> batch = new ArrayList<>();
-    int chars = 0;
-    // Check the limits first, because hasNext() creates the next task as a side effect.
-    while (batch.size() < batchTasks && chars < BATCH_CHARS && tasks.hasNext()) {
-      ObjectNode task = tasks.next();
-      batch.add(task);
-      chars += task.toString().length();
-    }
-    awaitRoom(batch.size());
-    return batch;
   }
 
   /**

@@ -129,7 +129,8 @@ public final class RunCommand implements Callable<Integer> {
 
   private int run(MeshClient client, RunReport report, String name, Consumer<Job> tasks) {
     mark(client, name, "begin");
-    Job job = new Job(client, patience, report, new Job.Mode(keepOrder, send));
+    Job job =
+        new Job(client, patience, report, keepOrder ? Job.Order.AS_SUBMITTED : Job.Order.AS_ENDED);
     OnSignal onSignal = new OnSignal(() -> cancel(job, report));
     try {
       tasks.accept(job);

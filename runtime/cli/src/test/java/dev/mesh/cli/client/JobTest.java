@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,7 +84,7 @@ class JobTest {
 
   @Test
   void reportsTasksInTheirOrder() {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record, new Job.Mode(true, false));
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Order.AS_SUBMITTED);
     List<String> ended = new ArrayList<>();
     record.onEnd = ended::add;
     job.run(tasks(1_200));
@@ -92,7 +93,7 @@ class JobTest {
 
   @Test
   void reportsATaskTwiceThatWasSubmittedTwice() {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record, new Job.Mode(true, false));
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Order.AS_SUBMITTED);
     List<ObjectNode> twice = new ArrayList<>();
     tasks(2).forEachRemaining(twice::add);
     tasks(2).forEachRemaining(twice::add);
@@ -132,6 +133,29 @@ class JobTest {
         assertThrows(ClientException.class, () -> new Job(client(brief), brief, record).run(tasks));
     assertEquals(ExitCode.NO_QUORUM, ExitCode.of(failure));
     assertTrue(record.ended.size() <= Job.MAX_OPEN);
+  }
+
+  @Test
+  void runsATaskBeforeTheNextOneArrives() {
+    Iterator<ObjectNode> slow =
+        IntStream.range(0, 3)
+            .mapToObj(
+                i -> {
+                  Awaitility.await().until(() -> record.ended.size() == i);
+                  return task(i);
+                })
+            .iterator();
+    new Job(client(TIMEOUT), TIMEOUT, record).run(slow);
+    assertEquals(3, record.ended.size());
+  }
+
+  @Test
+  void finishesTheTasksBeforeAWrongInput() {
+    Iterator<ObjectNode> tasks =
+        Stream.of("0", "1", "two").map(number -> task(Integer.parseInt(number))).iterator();
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record);
+    assertThrows(NumberFormatException.class, () -> job.run(tasks));
+    assertEquals(Set.of("t0", "t1"), record.ended);
   }
 
   private MeshClient client(Duration retryTimeout) {
