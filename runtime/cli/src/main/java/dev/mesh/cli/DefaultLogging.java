@@ -9,6 +9,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import dev.mesh.cli.client.PlainText;
+import java.nio.charset.Charset;
 import org.slf4j.Logger;
 
 /**
@@ -51,7 +53,13 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
   }
 
   private static Encoder<ILoggingEvent> text() {
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    PatternLayoutEncoder encoder =
+        new PatternLayoutEncoder() {
+          @Override
+          public byte[] encode(ILoggingEvent event) { // a message may quote a user's text
+            return PlainText.of(getLayout().doLayout(event)).getBytes(Charset.defaultCharset());
+          }
+        };
     encoder.setPattern("%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n");
     return encoder;
   }

@@ -74,7 +74,7 @@ final class KvCommand implements Runnable {
     } else if (out != null) {
       writeFile(out, response.body());
     } else {
-      mesh.console().print(text(response.body()).orElseThrow(() -> notText(key)));
+      mesh.console().printData(text(response.body()).orElseThrow(() -> notText(key)));
     }
   }
 

@@ -3,20 +3,19 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.InputLine;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.mcp.MirroredHeaders;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
@@ -43,6 +42,7 @@ final class McpCommand implements Callable<Integer> {
 
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(55);
+  private static final int PARSE_ERROR = -32700;
   private static final int INTERNAL_ERROR = -32603;
   private static final String ALL_TOOLS = "&tools=all";
   private static final String LEAVE =
@@ -81,16 +81,20 @@ final class McpCommand implements Callable<Integer> {
   private boolean all;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws InterruptedException {
     MeshClient client = mesh.client(RETRY_TIMEOUT, ANSWER_TIMEOUT);
     Console console = mesh.console();
     String member = member();
     String query = all ? member + ALL_TOOLS : member;
     Semaphore places = new Semaphore(MAX_REQUESTS);
-    BufferedReader input =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String line = input.readLine(); line != null; line = input.readLine()) {
-      String message = line;
+    for (Iterator<InputLine> lines = InputLine.allOf(System.in).iterator(); lines.hasNext(); ) {
+      InputLine line = lines.next();
+      if (line.text().isEmpty()) {
+        String why = "line %d is not UTF-8; send it in that encoding".formatted(line.number());
+        console.print(error(NullNode.instance, PARSE_ERROR, why));
+        continue;
+      }
+      String message = line.text().get();
       places.acquire();
       new Thread(
               () -> {
@@ -136,10 +140,15 @@ final class McpCommand implements Callable<Integer> {
       return Optional.of(client.callMcp(query, MirroredHeaders.of(request), message))
           .filter(answer -> !answer.isEmpty());
     } catch (ClientException | IllegalArgumentException e) {
-      ObjectNode answer = Console.MAPPER.createObjectNode().put("jsonrpc", "2.0");
-      answer.putObject("error").put("code", INTERNAL_ERROR).put("message", e.getMessage());
-      return Optional.ofNullable(request.get("id")).map(id -> answer.set("id", id).toString());
+      return Optional.ofNullable(request.get("id"))
+          .map(id -> error(id, INTERNAL_ERROR, e.getMessage()));
     }
+  }
+
+  private static String error(JsonNode id, int code, String message) {
+    ObjectNode answer = Console.MAPPER.createObjectNode().put("jsonrpc", "2.0");
+    answer.putObject("error").put("code", code).put("message", message);
+    return answer.set("id", id).toString();
   }
 
   private static JsonNode parse(String message) {

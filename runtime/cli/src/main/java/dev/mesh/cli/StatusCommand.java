@@ -9,7 +9,6 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
-import dev.mesh.cli.client.Terminal;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import java.time.Instant;
@@ -42,7 +41,6 @@ final class StatusCommand implements Callable<Integer> {
       Map.of("healthy", ExitCode.DONE, "degraded", ExitCode.FAILED);
 
   private static final long WATCH_PAUSE_MILLIS = 2_000;
-  private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
   @Mixin private ClientOptions mesh;
 
@@ -78,10 +76,7 @@ final class StatusCommand implements Callable<Integer> {
   /** Separates a report from the one before. On a terminal, the new report replaces the old one. */
   private void beginReport(Console console) {
     if (watch && !mesh.json()) {
-      console.print(
-          (Terminal.isStdout() ? CLEAR_SCREEN : "\n")
-              + "time    "
-              + Instant.now().truncatedTo(ChronoUnit.SECONDS));
+      console.printOnNewPage("time    " + Instant.now().truncatedTo(ChronoUnit.SECONDS));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.cli.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mesh.client.ExactJson;
 import java.io.PrintWriter;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -10,26 +11,33 @@ import picocli.CommandLine.Model.CommandSpec;
 /**
  * Prints a command's results to standard output, and progress and errors to standard error. Writes
  * whole lines, so several threads may use it.
+ *
+ * <p>Any text may come from another user, so every line goes out as {@link PlainText}. Only {@link
+ * #printData} and {@link #reportData} leave their text unchanged, and only for a pipe or a file.
  */
 public final class Console {
-  public static final ObjectMapper MAPPER = new ObjectMapper();
+  public static final ObjectMapper MAPPER = ExactJson.newMapper();
 
   private static final String ERASE_LINE = "\r\u001b[2K";
+  private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
   private final PrintWriter out;
   private final PrintWriter err;
+  private final boolean isOutTerminal;
   private final boolean live;
   private String status = "";
 
-  private Console(PrintWriter out, PrintWriter err, boolean live) {
+  Console(PrintWriter out, PrintWriter err, boolean isOutTerminal, boolean live) {
     this.out = out;
     this.err = err;
+    this.isOutTerminal = isOutTerminal;
     this.live = live;
   }
 
   public static Console of(CommandSpec spec) {
     CommandLine command = spec.commandLine();
-    return new Console(command.getOut(), command.getErr(), Terminal.isStderr());
+    return new Console(
+        command.getOut(), command.getErr(), Terminal.isStdout(), Terminal.isStderr());
   }
 
   /** Returns whether standard error is a terminal, so that {@link #status} is visible. */
@@ -45,11 +53,18 @@ public final class Console {
   }
 
   /** Prints a line of the result. */
-  public synchronized void print(String line) {
-    erase();
-    out.println(line);
-    out.flush();
-    redraw();
+  public void print(String line) {
+    write(out, PlainText.of(line));
+  }
+
+  /** Prints a value or a task's result, which another program may read. */
+  public void printData(String data) {
+    write(out, isOutTerminal ? PlainText.withColours(data) : data);
+  }
+
+  /** Prints a line on an empty screen, or after an empty line if there is no terminal. */
+  public void printOnNewPage(String line) {
+    write(out, (isOutTerminal ? CLEAR_SCREEN : "\n") + PlainText.of(line));
   }
 
   /** Prints JSON as a line of the result. */
@@ -71,10 +86,19 @@ public final class Console {
   }
 
   /** Prints a line that is not part of the result: progress, or an error. */
-  public synchronized void report(String line) {
+  public void report(String line) {
+    write(err, PlainText.of(line));
+  }
+
+  /** Prints what a task's command has written to its standard error. */
+  public void reportData(String data) {
+    write(err, live ? PlainText.withColours(data) : data);
+  }
+
+  private synchronized void write(PrintWriter stream, String line) {
     erase();
-    err.println(line);
-    err.flush();
+    stream.println(line);
+    stream.flush();
     redraw();
   }
 
@@ -82,7 +106,7 @@ public final class Console {
   public synchronized void status(String line) {
     if (live) {
       erase();
-      status = line;
+      status = PlainText.of(line);
       redraw();
     }
   }

@@ -96,10 +96,10 @@ public final class TaskText {
     }
     if (isCompleted(task)) {
       console.print("");
-      console.print(result(task));
+      console.printData(result(task));
     } else if (!task.path("output").asText().isEmpty()) {
       console.print("");
-      console.print(task.path("output").asText().stripTrailing());
+      console.printData(task.path("output").asText().stripTrailing());
     }
     if (task.path("stale").asBoolean()) {
       console.report("mesh: this peer reaches no majority, so this may be out of date");

@@ -3,15 +3,14 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.InputLine;
 import dev.mesh.cli.client.Terminal;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.persistence.Failures;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -20,7 +19,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -35,6 +33,7 @@ final class Inputs implements AutoCloseable {
   record Input(String name, ObjectNode task) {}
 
   private static final String PLACEHOLDER = "{}";
+  private static final String STANDARD_INPUT = "standard input";
 
   private final Stream<Input> inputs;
   private final OptionalInt count;
@@ -50,13 +49,9 @@ final class Inputs implements AutoCloseable {
       throw CliException.wrongUsage(
           "there is no input: pipe lines in, as in 'ls | mesh run -- CMD {}', or use --each GLOB");
     }
-    BufferedReader lines =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     return new Inputs(
-        lines
-            .lines()
-            .filter(line -> !line.isBlank())
-            .map(line -> new Input(line, exec(command, line))),
+        lines(System.in, STANDARD_INPUT)
+            .map(line -> new Input(line.text(), exec(command, line.text()))),
         OptionalInt.empty());
   }
 
@@ -81,22 +76,19 @@ final class Inputs implements AutoCloseable {
    * early check is skipped for a pipe and for standard input ({@code -}), which can be read only
    * once.
    */
-  @SuppressWarnings("StreamResourceLeak") // close() closes the returned stream
   static Inputs file(String name) {
     if (name.equals("-")) {
-      BufferedReader lines =
-          new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-      return tasks(lines.lines(), "standard input", OptionalInt.empty());
+      return new Inputs(tasks(System.in, STANDARD_INPUT), OptionalInt.empty());
     }
     try {
       if (Files.exists(Path.of(name)) && !Files.isRegularFile(Path.of(name))) {
-        return tasks(Files.lines(Path.of(name)), name, OptionalInt.empty());
+        return open(name, OptionalInt.empty());
       }
       int count;
-      try (Inputs first = tasks(Files.lines(Path.of(name)), name, OptionalInt.empty())) {
+      try (Inputs first = open(name, OptionalInt.empty())) {
         count = first.inputs.mapToInt(input -> 1).sum(); // reads and checks each line
       }
-      return tasks(Files.lines(Path.of(name)), name, OptionalInt.of(count));
+      return open(name, OptionalInt.of(count));
     } catch (NoSuchFileException e) {
       throw CliException.wrongUsage("there is no file '%s'".formatted(name));
     } catch (IOException | UncheckedIOException e) {
@@ -104,17 +96,29 @@ final class Inputs implements AutoCloseable {
     }
   }
 
-  private static Inputs tasks(Stream<String> lines, String name, OptionalInt count) {
-    AtomicLong number = new AtomicLong();
-    return new Inputs(
-        lines
-            .map(line -> new Line(name + ":" + number.incrementAndGet(), line))
-            .filter(line -> !line.text().isBlank())
-            .map(line -> new Input(line.place(), parse(line))),
-        count);
+  private static Inputs open(String name, OptionalInt count) throws IOException {
+    InputStream file = Files.newInputStream(Path.of(name));
+    return new Inputs(tasks(file, name).onClose(() -> close(file)), count);
   }
 
-  private record Line(String place, String text) {}
+  private static Stream<Input> tasks(InputStream in, String name) {
+    return lines(in, name).map(line -> new Input(line.place(), parse(line)));
+  }
+
+  /** Returns the lines that are not blank. */
+  private static Stream<Line> lines(InputStream in, String name) {
+    return InputLine.allOf(in)
+        .map(line -> Line.of(name + ":" + line.number(), line))
+        .filter(line -> !line.text().isBlank());
+  }
+
+  private record Line(String place, String text) {
+    static Line of(String place, InputLine line) {
+      String problem = ": this line is not UTF-8; convert the input, for example with iconv";
+      return new Line(
+          place, line.text().orElseThrow(() -> CliException.wrongUsage(place + problem)));
+    }
+  }
 
   /** Returns the tasks. Each task gets an id, and is then passed to {@code prepare}. */
   Iterator<ObjectNode> tasks(Consumer<Input> prepare) {
@@ -136,6 +140,14 @@ final class Inputs implements AutoCloseable {
   @Override
   public void close() {
     inputs.close();
+  }
+
+  private static void close(InputStream file) {
+    try {
+      file.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static void addId(ObjectNode task) {

@@ -115,10 +115,10 @@ final class RunReport implements Job.Listener {
         output.map(streams -> streams.path("stdout").asText()).orElse(TaskText.result(task));
     String errors = output.map(streams -> streams.path("stderr").asText()).orElse("");
     if (!result.isBlank()) {
-      console.print(result.stripTrailing());
+      console.printData(result.stripTrailing());
     }
     if (!errors.isBlank()) {
-      console.report(errors.stripTrailing());
+      console.reportData(errors.stripTrailing());
     }
     if (output.isPresent() && output.get().path("truncated").asBoolean()) {
       console.report(

@@ -1,0 +1,36 @@
+package dev.mesh.cli.client;
+
+import java.util.HexFormat;
+import java.util.regex.Pattern;
+
+/**
+ * Keeps a terminal from obeying text. Control characters and lone surrogates become escapes as in
+ * JSON, so a line of JSON keeps its meaning. Tabs and line ends stay.
+ */
+public final class PlainText {
+  private static final String UNSAFE = "[\\p{Cc}\\p{Cs}&&[^\\t\\n\\r]]|\\r(?!\\n)";
+  private static final String COLOUR = "\\e\\[[0-9;:]{0,64}m";
+  private static final String DEFAULT_COLOUR = "\u001b[0m";
+
+  private static final Pattern CONTROLS = Pattern.compile(UNSAFE);
+  private static final Pattern CONTROLS_BUT_COLOURS =
+      Pattern.compile("(?!" + COLOUR + ")(?:" + UNSAFE + ")");
+
+  private PlainText() {}
+
+  public static String of(String text) {
+    return escape(CONTROLS, text);
+  }
+
+  /** Keeps colours and styles (SGR) too, and resets them at the end. */
+  static String withColours(String text) {
+    String safe = escape(CONTROLS_BUT_COLOURS, text);
+    return safe.indexOf('\u001b') < 0 ? safe : safe + DEFAULT_COLOUR;
+  }
+
+  private static String escape(Pattern unsafe, String text) {
+    return unsafe
+        .matcher(text)
+        .replaceAll(it -> "\\\\u" + HexFormat.of().toHexDigits(it.group().charAt(0)));
+  }
+}
