@@ -322,6 +322,7 @@
               </sourceFileIncludes>
               <sourceFileExcludes>
                 <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/lock/SessionClock.java</sourceFileExclude>

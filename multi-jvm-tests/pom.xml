@@ -29,6 +29,7 @@
       <!-- The test needs no tracing, and the peers bring their own version of OpenTelemetry. -->
       <exclusions><exclusion><groupId>io.opentelemetry</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_${scala.binary}</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -223,21 +223,14 @@ public final class MeshNode implements AutoCloseable {
     return ended;
   }
 
-  /** Starts the HTTP server last, so that the peer recovers and joins while the server loads. */
+  /** Starts the HTTP server first, because a peer that cannot serve clients must not join. */
   private void startParts(HttpSettings httpSettings, Consumer<ActorSystem<?>> beforeJoining) {
-    // A peer that cannot serve clients must not join.
-    try (HttpServer.Reservation address = HttpServer.reserve(httpSettings)) {
-      recorder.start();
-      proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
-      Mesh started = startSystem(beforeJoining);
-      Config scheduler = config.withOnlyPath("pekko.scheduler.implementation");
-      http =
-          HttpServer.start(api, httpSettings, scheduler, address::close)
-              .toCompletableFuture()
-              .join();
-      http.ended().thenRunAsync(() -> onUnexpectedEnd("the HTTP server"), lifecycle);
-      watch(started);
-    }
+    http = HttpServer.start(api, httpSettings);
+    recorder.start();
+    proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
+    Mesh started = startSystem(beforeJoining);
+    http.ended().thenRunAsync(() -> onUnexpectedEnd("the HTTP server"), lifecycle);
+    watch(started);
   }
 
   private Mesh startSystem(Consumer<ActorSystem<?>> beforeJoining) {

@@ -74,10 +74,7 @@ final class SamplePeer implements AutoCloseable {
     HttpSettings settings =
         HttpSettings.of(
             ConfigFactory.parseString("mesh.http.port = 0").withFallback(ConfigFactory.load()));
-    server =
-        HttpServer.start((MeshApi) sample(MeshApi.class), settings, ConfigFactory.empty(), () -> {})
-            .toCompletableFuture()
-            .join();
+    server = HttpServer.start((MeshApi) sample(MeshApi.class), settings);
   }
 
   String url() {

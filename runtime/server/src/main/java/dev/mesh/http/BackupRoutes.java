@@ -1,10 +1,13 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Route;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
@@ -12,54 +15,41 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
+import java.util.stream.Stream;
 
 /**
  * The routes below {@code /v1/backups}, which {@code mesh backup} uses: begin a backup, read its
  * files, end it. The pBFT snapshots are a separate download.
  */
-final class BackupRoutes extends AllDirectives {
+final class BackupRoutes {
   private final MeshApi mesh;
 
   BackupRoutes(MeshApi mesh) {
     this.mesh = mesh;
   }
 
-  Route route() {
-    return concat(
-        pathEnd(() -> post(() -> completeWithFuture(JsonResponses.of(this::begin)))),
-        path(
-            "pbft",
-            () ->
-                get(
-                    () ->
-                        parameterList(
-                            "group",
-                            groups ->
-                                completeWithFuture(JsonResponses.of(() -> backUpPbft(groups)))))),
-        path(
-            PathMatchers.segment(),
-            id ->
-                concat(
-                    get(
-                        () ->
-                            parameterMap(
-                                query ->
-                                    completeWithFuture(JsonResponses.of(() -> read(id, query))))),
-                    delete(() -> end(id)))));
+  List<Route> routes() {
+    return Stream.of(
+            Route.post("/v1/backups", call -> begin()),
+            Route.get(
+                    "/v1/backups/pbft",
+                    call -> backUpPbft(call.query().getOrDefault("group", List.of())))
+                .taking("group"),
+            Route.get("/v1/backups/{id}", call -> read(call.path("id"), call.parameters()))
+                .taking("peer", "file", "offset"),
+            Route.delete("/v1/backups/{id}", Route.atOnce(call -> end(call.path("id")))))
+        .map(route -> route.needing(Role.ADMIN))
+        .toList();
   }
 
-  private CompletionStage<HttpResponse> begin() {
+  private CompletionStage<Response> begin() {
     return operations()
         .beginBackup()
         .thenApply(
             manifest -> JsonResponses.json(201, JsonNodeFactory.instance.pojoNode(manifest)));
   }
 
-  private CompletionStage<HttpResponse> read(String id, Map<String, String> query) {
+  private CompletionStage<Response> read(String id, Map<String, String> query) {
     if (!query.keySet().equals(Set.of("peer", "file", "offset"))
         || !Names.isValid(query.get("peer"), 100, "._-")
         || !query.get("offset").matches("\\d{1,18}")) {
@@ -75,17 +65,17 @@ final class BackupRoutes extends AllDirectives {
         .thenApply(BackupRoutes::binary);
   }
 
-  private CompletionStage<HttpResponse> backUpPbft(List<String> groups) {
+  private CompletionStage<Response> backUpPbft(List<String> groups) {
     return operations().backUpPbft(Set.copyOf(groups)).thenApply(BackupRoutes::binary);
   }
 
-  private static HttpResponse binary(Bytes bytes) {
-    return HttpResponse.create().withEntity(bytes.toArray());
+  private static Response binary(Bytes bytes) {
+    return Response.of(200, Response.BINARY, bytes);
   }
 
-  private Route end(String id) {
+  private Response end(String id) {
     operations().endBackup(id);
-    return complete(JsonResponses.json(200, JsonResponses.object().put("id", id)));
+    return JsonResponses.ok(JsonResponses.object().put("id", id));
   }
 
   private OperationsApi operations() {

@@ -4,81 +4,64 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.PbftJson;
+import dev.mesh.http.route.Route;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
+import java.util.function.BiFunction;
 
 /**
  * The routes below {@code /v1/consensus}: the status of the replication groups, and changes of
  * their members and leaders.
  */
-final class ConsensusRoutes extends AllDirectives {
+final class ConsensusRoutes {
   private final MeshApi mesh;
-  private final BodyReader bodies;
 
-  ConsensusRoutes(MeshApi mesh, BodyReader bodies) {
+  ConsensusRoutes(MeshApi mesh) {
     this.mesh = mesh;
-    this.bodies = bodies;
   }
 
-  Route route() {
-    return concat(
-        pathEnd(() -> get(this::list)),
-        path(
-            "evidence",
-            () ->
-                get(() -> complete(JsonResponses.json(200, PbftJson.write(groups().evidence()))))),
-        path(
-            PathMatchers.segment().slash("members"),
-            group -> post(() -> extractRequest(request -> change(request, changeMembers(group))))),
-        path(
-            PathMatchers.segment().slash("transfer"),
-            group -> post(() -> extractRequest(request -> change(request, transfer(group))))));
+  List<Route> routes() {
+    return List.of(
+        Route.get(
+            "/v1/consensus", call -> groups().groups().thenApply(raft -> write(raft, groups()))),
+        Route.get(
+            "/v1/consensus/evidence",
+            Route.atOnce(call -> JsonResponses.ok(PbftJson.write(groups().evidence())))),
+        change("/v1/consensus/{group}/members", this::changeMembers),
+        change("/v1/consensus/{group}/transfer", this::transfer));
   }
 
-  private Route list() {
-    return completeWithFuture(
-        JsonResponses.of(() -> groups().groups().thenApply(raft -> write(raft, groups()))));
+  private static Route change(
+      String template, BiFunction<String, JsonNode, CompletionStage<ConsensusApi.Change>> change) {
+    return Route.post(
+            template,
+            call -> change.apply(call.path("group"), call.json()).thenApply(ConsensusRoutes::write))
+        .needing(Role.ADMIN);
   }
 
-  private Route change(
-      HttpRequest request, Function<JsonNode, CompletionStage<ConsensusApi.Change>> call) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () -> bodies.readJson(request).thenCompose(call).thenApply(ConsensusRoutes::write)));
+  private CompletionStage<ConsensusApi.Change> changeMembers(String group, JsonNode body) {
+    Json.refuseUnknownFields("a change of members", body, Set.of("add", "remove"));
+    if (body.has("add") == body.has("remove")) {
+      throw wrongBody("{\"add\":\"PEER\"} or {\"remove\":\"PEER\"}");
+    }
+    return body.has("add")
+        ? groups().add(group, peer(body, "add"))
+        : groups().remove(group, peer(body, "remove"));
   }
 
-  private Function<JsonNode, CompletionStage<ConsensusApi.Change>> changeMembers(String group) {
-    return body -> {
-      Json.refuseUnknownFields("a change of members", body, Set.of("add", "remove"));
-      if (body.has("add") == body.has("remove")) {
-        throw wrongBody("{\"add\":\"PEER\"} or {\"remove\":\"PEER\"}");
-      }
-      return body.has("add")
-          ? groups().add(group, peer(body, "add"))
-          : groups().remove(group, peer(body, "remove"));
-    };
-  }
-
-  private Function<JsonNode, CompletionStage<ConsensusApi.Change>> transfer(String group) {
-    return body -> {
-      Json.refuseUnknownFields("a transfer", body, Set.of("to"));
-      return groups().transfer(group, peer(body, "to"));
-    };
+  private CompletionStage<ConsensusApi.Change> transfer(String group, JsonNode body) {
+    Json.refuseUnknownFields("a transfer", body, Set.of("to"));
+    return groups().transfer(group, peer(body, "to"));
   }
 
   private static String peer(JsonNode body, String field) {
@@ -96,7 +79,7 @@ final class ConsensusRoutes extends AllDirectives {
     return mesh.consensus().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 
-  private static HttpResponse write(List<ConsensusApi.Group> groups, ConsensusApi api) {
+  private static Response write(List<ConsensusApi.Group> groups, ConsensusApi api) {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     groups.forEach(group -> json.add(write(group)));
     api.pbftGroups()
@@ -131,7 +114,7 @@ final class ConsensusRoutes extends AllDirectives {
     value.ifPresent(known -> json.put(field, known));
   }
 
-  private static HttpResponse write(ConsensusApi.Change change) {
+  private static Response write(ConsensusApi.Change change) {
     return JsonResponses.json(
         200,
         JsonResponses.object()

@@ -6,70 +6,44 @@ import dev.mesh.decision.Decisions;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.DecisionJson;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import dev.mesh.protocols.decision.Decision;
 import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
 
 /** The routes below {@code /v1/decisions}: propose, vote, and wait for the outcome. */
-final class DecisionRoutes extends AllDirectives {
+final class DecisionRoutes {
 
   private final MeshApi mesh;
   private final HttpSettings settings;
-  private final BodyReader bodies;
 
-  DecisionRoutes(MeshApi mesh, HttpSettings settings, BodyReader bodies) {
+  DecisionRoutes(MeshApi mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
-    this.bodies = bodies;
   }
 
-  Route route() {
-    return concat(
-        pathEnd(
-            () ->
-                concat(
-                    change(201, (caller, json) -> decisions().propose(DecisionJson.parse(json))),
-                    read(this::list))),
-        path(PathMatchers.segment(), id -> read(query -> await(id, query))),
-        path(
-            PathMatchers.segment().slash("votes"),
-            id -> change(200, (caller, json) -> vote(id, caller, json))));
+  List<Route> routes() {
+    return List.of(
+        Route.post(
+            "/v1/decisions",
+            call -> answer(201, decisions().propose(DecisionJson.parse(call.json())))),
+        Route.get("/v1/decisions", call -> list()),
+        Route.get("/v1/decisions/{id}", this::await).taking("wait"),
+        Route.post(
+            "/v1/decisions/{id}/votes",
+            call -> answer(200, vote(call.path("id"), call.caller(), call.json()))));
   }
 
-  private Route change(int status, BiFunction<Caller, JsonNode, CompletionStage<Decision>> call) {
-    return post(
-        () ->
-            extractRequest(
-                request ->
-                    answer(
-                        status,
-                        () ->
-                            bodies
-                                .readJson(request)
-                                .thenCompose(json -> call.apply(Caller.of(request), json))
-                                .thenApply(DecisionJson::write))));
-  }
-
-  private Route read(Function<Map<String, String>, CompletionStage<JsonNode>> call) {
-    return get(() -> parameterMap(query -> answer(200, () -> call.apply(query))));
-  }
-
-  private Route answer(int status, Supplier<CompletionStage<JsonNode>> call) {
-    return completeWithFuture(
-        JsonResponses.of(() -> call.get().thenApply(json -> JsonResponses.json(status, json))));
+  private static CompletionStage<Response> answer(int status, CompletionStage<Decision> decision) {
+    return decision.thenApply(it -> JsonResponses.json(status, DecisionJson.write(it)));
   }
 
   private Decisions decisions() {
@@ -86,21 +60,15 @@ final class DecisionRoutes extends AllDirectives {
         .orElseGet(() -> decisions().vote(id, approve));
   }
 
-  private CompletionStage<JsonNode> await(String id, Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of("wait"));
-    return decisions()
-        .await(id, Json.waitOf(query, settings.maxWait()).orElse(Duration.ZERO))
-        .thenApply(DecisionJson::write);
+  private CompletionStage<Response> await(Call call) {
+    Duration wait = call.waitUpTo(settings.maxWait()).orElse(Duration.ZERO);
+    return answer(200, decisions().await(call.path("id"), wait));
   }
 
-  private CompletionStage<JsonNode> list(Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of());
+  private CompletionStage<Response> list() {
     return decisions()
         .list()
-        .thenApply(
-            all ->
-                JsonNodeFactory.instance
-                    .arrayNode()
-                    .addAll(all.stream().map(DecisionJson::write).toList()));
+        .thenApply(all -> all.stream().map(DecisionJson::write).toList())
+        .thenApply(all -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(all)));
   }
 }

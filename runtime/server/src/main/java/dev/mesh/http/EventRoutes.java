@@ -5,30 +5,20 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
-import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Outlet;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.EventJson;
-import dev.mesh.persistence.Errors;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import org.apache.pekko.Done;
-import org.apache.pekko.NotUsed;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
-import org.apache.pekko.stream.BoundedSourceQueue;
-import org.apache.pekko.stream.javadsl.Source;
-import org.apache.pekko.util.ByteString;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The route {@code /v1/events}: sends the events that this peer has recorded as server-sent events.
@@ -37,95 +27,92 @@ import org.apache.pekko.util.ByteString;
  * unless {@code follow=false}. An event {@code missed} says how many events were dropped before
  * they could be sent.
  */
-final class EventRoutes extends AllDirectives {
+final class EventRoutes implements AutoCloseable {
   private final MeshEvents events;
+  private final Executor threads;
+  private final MeshEvents.Subscription subscription;
 
-  /** Each open stream waits on one of these queues, so an idle stream does no work. */
-  private final Set<BoundedSourceQueue<Done>> wakeUps = ConcurrentHashMap.newKeySet();
+  /** The streams that follow the events. An idle stream does no work. */
+  private final Set<Reader> followers = ConcurrentHashMap.newKeySet();
 
-  EventRoutes(MeshEvents events, Executor executor) {
+  EventRoutes(MeshEvents events, Executor threads) {
     this.events = events;
-    events.subscribe(
-        event -> {
-          if (!wakeUps.isEmpty()) {
-            executor.execute(() -> wakeUps.forEach(it -> it.offer(Done.done())));
-          }
-        });
+    this.threads = threads;
+    this.subscription = events.subscribe(event -> followers.forEach(Reader::wake));
   }
 
-  /**
-   * Returns a source of wake-up signals. The source emits once immediately, and at least once after
-   * each event.
-   */
-  private Source<Done, NotUsed> news() {
-    return Source.<Done>queue(1)
-        .watchTermination(
-            (queue, ended) -> {
-              wakeUps.add(queue);
-              ended.whenComplete((done, failure) -> wakeUps.remove(queue));
-              queue.offer(Done.done());
-              return NotUsed.notUsed();
-            });
+  List<Route> routes() {
+    return List.of(Route.get("/v1/events", Route.atOnce(this::answer)).taking("after", "follow"));
   }
 
-  Route route() {
-    return get(
-        () ->
-            extractRequest(
-                request ->
-                    parameterMap(
-                        query ->
-                            completeWithFuture(
-                                JsonResponses.of(
-                                    () ->
-                                        CompletableFuture.completedStage(
-                                            answer(request, query)))))));
+  @Override
+  public void close() {
+    subscription.close();
   }
 
-  private HttpResponse answer(HttpRequest request, Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of("after", "follow"));
+  private Response answer(Call call) {
     OptionalLong after =
-        request
-            .getHeader("Last-Event-ID")
-            .map(HttpHeader::value)
-            .or(() -> Optional.ofNullable(query.get("after")))
+        call.header("Last-Event-ID")
+            .or(() -> call.parameter("after"))
             .map(text -> OptionalLong.of(id(text)))
             .orElse(OptionalLong.empty());
-    Reader reader = new Reader(after);
+    boolean follows = call.flag("follow").orElse(true);
     return ServerSentEvents.response(
-        follow(query.getOrDefault("follow", "true"))
-            ? news().mapConcat(any -> Errors.contain(reader::readNew))
-            : Source.from(reader.readNew()));
-  }
-
-  private static boolean follow(String text) {
-    if (!text.equals("true") && !text.equals("false")) {
-      throw Problem.invalid("'follow' must be true or false, not \"%s\"".formatted(text));
-    }
-    return text.equals("true");
+        out -> {
+          Reader reader = new Reader(after, out);
+          if (follows) {
+            followers.add(reader);
+            out.ended().thenRun(() -> followers.remove(reader));
+            reader.wake();
+          } else {
+            reader.readNew().forEach(out::write);
+            out.end();
+          }
+        });
   }
 
   private static long id(String text) {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw Problem.invalid("'after' must be the id of an event, not \"%s\"".formatted(text));
+      throw Problem.invalid("'after' must be the id of an event, not \"%.100s\"".formatted(text));
     }
   }
 
-  /** Remembers how far one stream has read. Used by that stream only. */
+  /** Remembers how far one stream has read. */
   private final class Reader {
+    private final Outlet out;
+    private final AtomicBoolean isAwake = new AtomicBoolean();
     private OptionalLong lastId;
 
-    Reader(OptionalLong after) {
+    Reader(OptionalLong after, Outlet out) {
       this.lastId = after;
+      this.out = out;
     }
 
-    List<ByteString> readNew() {
+    /** Sends the new events as soon as the client has taken the earlier ones. */
+    void wake() {
+      if (isAwake.compareAndSet(false, true)) {
+        ServerSentEvents.room(out)
+            .thenRunAsync(this::sendNew, threads)
+            .exceptionally(
+                failure -> {
+                  out.fail(failure);
+                  return null;
+                });
+      }
+    }
+
+    private synchronized void sendNew() {
+      isAwake.set(false);
+      readNew().forEach(out::write);
+    }
+
+    List<byte[]> readNew() {
       long latestBefore = events.latestId();
       MeshEvents.Batch batch =
           lastId.isPresent() ? events.after(lastId.getAsLong()) : events.recent();
-      List<ByteString> lines = new ArrayList<>();
+      List<byte[]> lines = new ArrayList<>();
       if (lastId.isPresent() && batch.missed() > 0) {
         ObjectNode missed = JsonNodeFactory.instance.objectNode().put("missed", batch.missed());
         lines.add(ServerSentEvents.event("missed", Optional.empty(), missed));

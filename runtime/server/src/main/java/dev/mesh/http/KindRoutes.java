@@ -2,46 +2,42 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Route;
 import dev.mesh.task.Tasks;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes below {@code /v1/kinds}: pause a kind of task, so that its waiting tasks do not start,
  * and resume the kind. Each answer lists the kinds that are paused.
  */
-final class KindRoutes extends AllDirectives {
+final class KindRoutes {
   private final MeshApi mesh;
 
   KindRoutes(MeshApi mesh) {
     this.mesh = mesh;
   }
 
-  Route route() {
-    return concat(
-        pathEnd(() -> get(() -> answer(Tasks::paused))),
-        path(
-            PathMatchers.segment().slash("pause"),
-            kind -> post(() -> answer(tasks -> tasks.pause(kind)))),
-        path(
-            PathMatchers.segment().slash("resume"),
-            kind -> post(() -> answer(tasks -> tasks.resume(kind)))));
+  List<Route> routes() {
+    return List.of(
+        Route.get("/v1/kinds", call -> answer(tasks().paused())),
+        Route.post("/v1/kinds/{kind}/pause", call -> answer(tasks().pause(call.path("kind"))))
+            .needing(Role.ADMIN),
+        Route.post("/v1/kinds/{kind}/resume", call -> answer(tasks().resume(call.path("kind"))))
+            .needing(Role.ADMIN));
   }
 
-  private Route answer(Function<Tasks, CompletionStage<List<String>>> call) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () ->
-                call.apply(mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health())))
-                    .thenApply(KindRoutes::json)
-                    .thenApply(json -> JsonResponses.json(200, json))));
+  private Tasks tasks() {
+    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+  }
+
+  private static CompletionStage<Response> answer(CompletionStage<List<String>> paused) {
+    return paused.thenApply(KindRoutes::json).thenApply(JsonResponses::ok);
   }
 
   private static ObjectNode json(List<String> paused) {

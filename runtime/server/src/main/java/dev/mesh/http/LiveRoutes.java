@@ -4,30 +4,28 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Outlet;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
-import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.http.javadsl.model.HttpEntity;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
-import org.apache.pekko.stream.javadsl.Source;
-import org.apache.pekko.util.ByteString;
 
 /**
  * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live status page
  * ({@link PageRoutes}). The route reads each path about once a second with the caller's rights, and
  * sends the answer as the server-sent event {@code NAME} whenever the answer has changed.
  */
-final class LiveRoutes extends AllDirectives {
+final class LiveRoutes {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");
   private static final Pattern PATH =
       Pattern.compile(
@@ -45,24 +43,23 @@ final class LiveRoutes extends AllDirectives {
 
   private static final Duration MAX_AGE_EPOCHS = Duration.ofSeconds(20);
 
-  private final Route readable;
-  private final ActorSystem system;
+  private final BiFunction<String, Call, CompletionStage<Response>> reads;
   private final AtomicInteger streams = new AtomicInteger();
 
   /**
-   * @param readable the routes that a stream may read; they answer every request with JSON
+   * @param reads answers a GET of a path, for the caller of a stream
    */
-  LiveRoutes(Route readable, ActorSystem system) {
-    this.readable = readable;
-    this.system = system;
+  LiveRoutes(BiFunction<String, Call, CompletionStage<Response>> reads) {
+    this.reads = reads;
   }
 
-  Route route() {
-    return get(
-        () -> extractRequest(request -> parameterMap(paths -> complete(stream(request, paths)))));
+  List<Route> routes() {
+    return List.of(
+        Route.get("/v1/live", Route.atOnce(this::stream)).with(Route.Trait.OWN_PARAMETERS));
   }
 
-  private HttpResponse stream(HttpRequest request, Map<String, String> paths) {
+  private Response stream(Call call) {
+    Map<String, String> paths = call.parameters();
     if (paths.isEmpty()
         || paths.size() > MAX_PATHS
         || !paths.entrySet().stream().allMatch(LiveRoutes::isValid)) {
@@ -76,14 +73,11 @@ final class LiveRoutes extends AllDirectives {
           "%d pages are open at this peer; close one, or use another peer".formatted(MAX_STREAMS));
     }
     return ServerSentEvents.response(
-        Source.from(paths.keySet())
-            .flatMapMerge(MAX_PATHS, name -> changes(name, request.withUri(paths.get(name))))
-            .watchTermination(
-                (unused, ended) -> {
-                  streams.incrementAndGet();
-                  ended.whenComplete((done, failure) -> streams.decrementAndGet());
-                  return unused;
-                }));
+        out -> {
+          streams.incrementAndGet();
+          out.ended().thenRun(streams::decrementAndGet);
+          paths.forEach((name, path) -> new Follower(name, path, call, out).read());
+        });
   }
 
   private static boolean isValid(Map.Entry<String, String> path) {
@@ -92,38 +86,56 @@ final class LiveRoutes extends AllDirectives {
         && PATH.matcher(path.getValue()).matches();
   }
 
-  private Source<ByteString, ?> changes(String name, HttpRequest read) {
-    var handler = readable.handler(system);
-    AtomicLong dueNanos = new AtomicLong(System.nanoTime());
-    return Source.tick(Duration.ZERO, INTERVAL, read)
-        .mapAsync(
-            1,
-            request -> {
-              long startNanos = System.nanoTime();
-              if (startNanos - dueNanos.get() < 0) {
-                return CompletableFuture.completedStage(List.<ByteString>of());
-              }
-              return handler
-                  .apply(request)
-                  .thenApply(
-                      answer -> {
-                        dueNanos.set(
-                            startNanos
-                                + Math.min(
-                                    PAUSE_FACTOR * (System.nanoTime() - startNanos),
-                                    MAX_AGE_EPOCHS.toNanos()));
-                        return List.of(event(name, answer));
-                      });
-            })
-        .mapConcat(events -> events)
-        .dropRepeated();
+  /** Reads one path again and again, until the stream ends. */
+  private final class Follower {
+    private final String name;
+    private final String path;
+    private final Call call;
+    private final Outlet out;
+    private byte[] latest = {};
+
+    Follower(String name, String path, Call call, Outlet out) {
+      this.name = name;
+      this.path = path;
+      this.call = call;
+      this.out = out;
+    }
+
+    void read() {
+      if (out.ended().toCompletableFuture().isDone()) {
+        return;
+      }
+      long startNanos = System.nanoTime();
+      ServerSentEvents.room(out)
+          .thenCompose(room -> reads.apply(path, call))
+          .exceptionally(JsonResponses::problem)
+          .thenAccept(
+              answer -> {
+                send(event(name, answer));
+                readAgain(System.nanoTime() - startNanos);
+              });
+    }
+
+    private void send(byte[] event) {
+      if (!Arrays.equals(event, latest)) {
+        latest = event;
+        out.write(event);
+      }
+    }
+
+    private void readAgain(long tookNanos) {
+      long slowNanos = Math.min(PAUSE_FACTOR * tookNanos, MAX_AGE_EPOCHS.toNanos());
+      long pauseNanos = Math.max(INTERVAL.toNanos(), slowNanos) - tookNanos;
+      var unused =
+          call.exchange().eventLoop().schedule(this::read, pauseNanos, TimeUnit.NANOSECONDS);
+    }
   }
 
-  private static ByteString event(String name, HttpResponse answer) {
-    String json = ((HttpEntity.Strict) answer.entity()).getData().utf8String().strip();
+  private static byte[] event(String name, Response answer) {
+    String json = answer.body().asUtf8();
     ObjectNode data =
         JsonResponses.object()
-            .put("status", answer.status().intValue())
+            .put("status", answer.status())
             .putRawValue("body", new RawValue(json));
     return ServerSentEvents.event(name, Optional.empty(), data);
   }

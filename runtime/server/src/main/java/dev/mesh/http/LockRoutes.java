@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.locks.Claim;
 import dev.mesh.protocols.locks.LockView;
@@ -23,45 +23,47 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
-import org.apache.pekko.util.ByteString;
 
 /**
  * The routes below {@code /v1/sessions} and {@code /v1/locks}: a program opens a session, renews
  * it, and acquires locks under that session.
  */
-final class LockRoutes extends AllDirectives {
+final class LockRoutes {
 
   private final MeshApi mesh;
   private final HttpSettings settings;
-  private final BodyReader bodies;
 
-  LockRoutes(MeshApi mesh, HttpSettings settings, BodyReader bodies) {
+  LockRoutes(MeshApi mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
-    this.bodies = bodies;
   }
 
-  Route sessions() {
-    return concat(
-        pathEnd(() -> post(() -> answer(201, this::open))),
-        path(
-            PathMatchers.segment(),
-            id ->
-                concat(
-                    put(
-                        () ->
-                            answer(200, (it, body) -> it.renew(id).thenApply(done -> session(id)))),
-                    delete(
-                        () ->
-                            answer(
-                                200, (it, body) -> it.close(id).thenApply(done -> session(id)))))));
+  List<Route> routes() {
+    return List.of(
+        Route.post("/v1/sessions", answer(201, (locks, call) -> open(locks, call.json()))),
+        Route.put(
+            "/v1/sessions/{id}",
+            answer(
+                200,
+                (locks, call) ->
+                    locks.renew(call.path("id")).thenApply(done -> session(call.path("id"))))),
+        Route.delete(
+            "/v1/sessions/{id}",
+            answer(
+                200,
+                (locks, call) ->
+                    locks.close(call.path("id")).thenApply(done -> session(call.path("id"))))),
+        Route.get(
+            "/v1/locks", answer(200, (locks, call) -> locks.list().thenApply(LockRoutes::write))),
+        Route.get("/v1/locks/{name}", answer(200, (locks, call) -> find(locks, call.path("name")))),
+        Route.post(
+            "/v1/locks/{name}",
+            answer(200, (locks, call) -> acquire(locks, call.path("name"), call.json()))),
+        Route.delete("/v1/locks/{name}", answer(200, LockRoutes::release))
+            .taking("session", "token"));
   }
 
-  private CompletionStage<JsonNode> open(Locks locks, ByteString body) {
-    JsonNode json = Json.readTree(body.toArray());
+  private CompletionStage<JsonNode> open(Locks locks, JsonNode json) {
     Json.refuseUnknownFields("a session", json, Set.of("timeout", "owner"));
     Duration timeout = JsonFields.duration(json, "timeout").orElse(locks.defaultTimeout());
     return locks
@@ -73,20 +75,7 @@ final class LockRoutes extends AllDirectives {
     return JsonNodeFactory.instance.objectNode().put("id", id);
   }
 
-  Route locks() {
-    return concat(
-        pathEnd(() -> get(() -> answer(200, (it, body) -> it.list().thenApply(LockRoutes::write)))),
-        path(
-            PathMatchers.segment(),
-            name ->
-                concat(
-                    get(() -> answer(200, (it, body) -> find(it, name))),
-                    post(() -> answer(200, (it, body) -> acquire(it, name, body))),
-                    delete(() -> parameterMap(query -> release(name, query))))));
-  }
-
-  private CompletionStage<JsonNode> acquire(Locks locks, String name, ByteString body) {
-    JsonNode json = Json.readTree(body.toArray());
+  private CompletionStage<JsonNode> acquire(Locks locks, String name, JsonNode json) {
     Json.refuseUnknownFields("a lock", json, Set.of("session", "mode", "permits", "wait"));
     return locks
         .acquire(
@@ -125,43 +114,20 @@ final class LockRoutes extends AllDirectives {
     }
   }
 
-  private Route release(String name, Map<String, String> query) {
-    return answer(
-        200,
-        (locks, body) -> {
-          Json.refuseUnknownParameters(query, Set.of("session", "token"));
-          String session =
-              Optional.ofNullable(query.get("session")).orElseThrow(LockRoutes::noSession);
-          return locks
-              .release(session, name, token(query))
-              .thenApply(done -> JsonNodeFactory.instance.objectNode().put("name", name));
-        });
+  private static CompletionStage<JsonNode> release(Locks locks, Call call) {
+    String name = call.path("name");
+    String session = call.parameter("session").orElseThrow(LockRoutes::noSession);
+    return locks
+        .release(session, name, call.number("token", 0, Long.MAX_VALUE).orElse(0L))
+        .thenApply(done -> JsonNodeFactory.instance.objectNode().put("name", name));
   }
 
-  private static long token(Map<String, String> query) {
-    String text = query.getOrDefault("token", "0");
-    try {
-      return Long.parseLong(text);
-    } catch (NumberFormatException e) {
-      throw Problem.invalid("'token' must be the token of the lock, not \"%s\"".formatted(text));
-    }
-  }
-
-  /** Answers a request after its body has arrived, even if the call does not use the body. */
-  private Route answer(
-      int status, BiFunction<Locks, ByteString, CompletionStage<? extends JsonNode>> call) {
-    return extractRequest(
-        request ->
-            completeWithFuture(
-                JsonResponses.of(
-                    () ->
-                        bodies
-                            .read(request)
-                            .thenCompose(body -> call.apply(running(), body))
-                            .thenApply(
-                                json ->
-                                    JsonResponses.json(
-                                        status, Caller.of(request).hideSessions(json))))));
+  private Route.Handler answer(
+      int status, BiFunction<Locks, Call, CompletionStage<? extends JsonNode>> action) {
+    return call ->
+        action
+            .apply(running(), call)
+            .thenApply(json -> JsonResponses.json(status, call.caller().hideSessions(json)));
   }
 
   private Locks running() {

@@ -1,15 +1,23 @@
 package dev.mesh.http;
 
 import dev.mesh.http.access.Caller;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Outlet;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.MemoryJson;
 import dev.mesh.memory.Change;
 import dev.mesh.persistence.Errors;
+import dev.mesh.persistence.Failures;
 import java.util.Locale;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.stream.AbruptStreamTerminationException;
+import org.apache.pekko.stream.KillSwitches;
+import org.apache.pekko.stream.javadsl.Keep;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
-import org.apache.pekko.util.ByteString;
 
 /**
  * Turns the changes from a watch into server-sent events. The kind of the change is the event's
@@ -18,15 +26,39 @@ import org.apache.pekko.util.ByteString;
 final class MemoryEvents {
   private MemoryEvents() {}
 
-  static HttpResponse response(Source<Change, NotUsed> changes, Caller caller) {
+  static Response response(
+      Source<Change, NotUsed> changes, Caller caller, ClassicActorSystemProvider system) {
     return ServerSentEvents.response(
-        changes.map(change -> Errors.contain(() -> event(change, caller))));
+        out -> {
+          var watch =
+              changes
+                  .viaMat(KillSwitches.single(), Keep.right())
+                  .mapAsync(1, change -> Errors.contain(() -> send(change, caller, out)))
+                  .toMat(Sink.ignore(), Keep.both())
+                  .run(system);
+          out.ended().thenRun(watch.first()::shutdown);
+          watch.second().whenComplete((done, failure) -> end(out, failure));
+        });
   }
 
-  private static ByteString event(Change change, Caller caller) {
-    return ServerSentEvents.event(
-        change.kind().name().toLowerCase(Locale.ROOT),
-        change.revision().map(String::valueOf),
-        caller.hideSessions(MemoryJson.write(change)));
+  private static CompletionStage<Boolean> send(Change change, Caller caller, Outlet out) {
+    out.write(
+        ServerSentEvents.event(
+            change.kind().name().toLowerCase(Locale.ROOT),
+            change.revision().map(String::valueOf),
+            caller.hideSessions(MemoryJson.write(change))));
+    return ServerSentEvents.room(out).thenApply(room -> true);
+  }
+
+  private static void end(Outlet out, Throwable failure) {
+    if (failure == null) {
+      out.end();
+    } else if (Failures.unwrap(failure) instanceof AbruptStreamTerminationException) {
+      out.fail(
+          new Problem(
+              503, "unavailable", "this peer has ended; watch again from the last revision"));
+    } else {
+      out.fail(failure);
+    }
   }
 }

@@ -1,264 +1,246 @@
 package dev.mesh.http;
 
-import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.MemoryJson;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
+import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.Failures;
-import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes below {@code /v1/memory}. {@code /{namespace}} lists entries, watches them, commits
  * transactions, and reports the usage. {@code /{namespace}/{key}} reads and writes one value; the
- * HTTP body holds the value's bytes. The {@code ETag} is the version of the value. The headers
- * {@code If-Match} and {@code If-None-Match} make a write conditional.
+ * HTTP body holds the value's bytes. A key may be any UTF-8 text, including slashes and {@code ..}.
+ * The {@code ETag} is the version of the value. The headers {@code If-Match} and {@code
+ * If-None-Match} make a write conditional.
  */
-final class MemoryRoutes extends AllDirectives {
+final class MemoryRoutes {
 
-  private static final String DEFAULT_LIMIT = "100";
-  private static final Set<String> READ_PARAMETERS = Set.of("consistency");
-  private static final Set<String> WRITE_PARAMETERS = Set.of("ttl", "session", "add");
-  private static final Set<String> LIST_PARAMETERS =
-      Set.of("prefix", "after", "limit", "consistency", "usage", "watch", "since");
+  private static final String NAMESPACE = "/v1/memory/{namespace}";
+  private static final String KEY = NAMESPACE + "/{key...}";
+  private static final long DEFAULT_LIMIT = 100;
+
+  /** How often a write with {@code If-Match: *} is tried while others change the key. */
+  private static final int MAX_ATTEMPTS = 20;
+
   private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
 
   private final MeshApi mesh;
-  private final BodyReader bodies;
 
-  MemoryRoutes(MeshApi mesh, BodyReader bodies) {
+  MemoryRoutes(MeshApi mesh) {
     this.mesh = mesh;
-    this.bodies = bodies;
   }
 
-  Route route() {
-    return extractRequest(
-        request ->
-            parameterMap(
-                query ->
-                    concat(
-                        get(() -> answer(request, target -> read(target, request, query))),
-                        put(() -> answer(request, target -> write(target, request, query))),
-                        post(() -> answer(request, target -> commit(target, request, query))),
-                        delete(() -> answer(request, target -> delete(target, request, query))))));
+  List<Route> routes() {
+    return List.of(
+        Route.get(KEY, reading(this::get)).taking("consistency"),
+        Route.put(KEY, writing(this::write)).taking("ttl", "session", "add"),
+        Route.delete(KEY, writing(this::delete)),
+        Route.get(NAMESPACE, reading(this::read))
+            .taking("prefix", "after", "limit", "consistency", "usage", "watch", "since"),
+        Route.post(NAMESPACE, writing(this::commit)),
+        Route.put(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
+        Route.delete(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
+        Route.get("/v1/memory", MemoryRoutes::noKey).with(Route.Trait.MISTAKE));
   }
 
-  private interface Call {
-    CompletionStage<HttpResponse> on(MemoryPath target);
+  private static CompletionStage<Response> noKey(Call call) {
+    throw Problem.invalid("the path has no key; use /v1/memory/{namespace}/{key}");
   }
 
-  private Route answer(HttpRequest request, Call call) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () -> {
-              MemoryPath target = MemoryPath.of(request);
-              Caller.of(request)
-                  .checkNamespace(target.namespace(), !request.method().equals(HttpMethods.GET));
-              return call.on(target).exceptionally(MemoryRoutes::mismatchWithVersion);
-            }));
+  private Route.Handler reading(BiFunction<Memory, Call, CompletionStage<Response>> action) {
+    return call -> action.apply(memory(call, false), call);
+  }
+
+  private Route.Handler writing(BiFunction<Memory, Call, CompletionStage<Response>> action) {
+    return call ->
+        action.apply(memory(call, true), call).exceptionally(MemoryRoutes::mismatchWithVersion);
+  }
+
+  private Memory memory(Call call, boolean isWrite) {
+    String namespace = call.path("namespace");
+    call.caller().checkNamespace(namespace, isWrite);
+    return mesh.memory(namespace).orElseThrow(() -> Problem.starting(mesh.health()));
   }
 
   /**
    * Answers a version mismatch with the current version as the {@code ETag}, so that the client can
    * retry without reading the key first.
    */
-  private static HttpResponse mismatchWithVersion(Throwable failure) {
+  private static Response mismatchWithVersion(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
     if (cause instanceof MismatchException mismatch && mismatch.current() != Memory.ABSENT) {
-      return JsonResponses.problem(Problem.of(mismatch)).addHeader(etag(mismatch.current()));
+      return withEtag(JsonResponses.problem(mismatch), mismatch.current());
     }
     throw failure instanceof RuntimeException known ? known : new CompletionException(failure);
   }
 
-  private CompletionStage<HttpResponse> read(
-      MemoryPath target, HttpRequest request, Map<String, String> query) {
-    Json.refuseUnknownParameters(
-        query, target.key().isPresent() ? READ_PARAMETERS : LIST_PARAMETERS);
-    if (target.key().isPresent()) {
-      return get(target, target.key().get(), consistency(query));
+  private CompletionStage<Response> read(Memory memory, Call call) {
+    if (call.flag("usage").orElse(false)) {
+      return memory.usage().thenApply(usage -> JsonResponses.ok(MemoryJson.write(usage)));
     }
-    if (isTrue(query, "usage")) {
-      return memory(target)
-          .usage()
-          .thenApply(usage -> JsonResponses.json(200, MemoryJson.write(usage)));
-    }
-    return isTrue(query, "watch")
-        ? watch(target, request, query)
-        : list(target, Caller.of(request), query);
+    return call.flag("watch").orElse(false) ? watch(memory, call) : list(memory, call);
   }
 
-  private static boolean isTrue(Map<String, String> query, String name) {
-    return Boolean.parseBoolean(query.getOrDefault(name, "false"));
-  }
-
-  private CompletionStage<HttpResponse> get(
-      MemoryPath target, String key, Consistency consistency) {
-    return memory(target)
-        .get(key, consistency)
+  private CompletionStage<Response> get(Memory memory, Call call) {
+    Consistency consistency = consistency(call);
+    return memory
+        .get(call.path("key"), consistency)
         .thenApply(
             found -> {
-              KeyValue entry = found.orElseThrow(() -> notFound(target, key));
-              HttpResponse response =
-                  HttpResponse.create()
-                      .withEntity(
-                          HttpEntities.create(
-                              ContentTypes.APPLICATION_OCTET_STREAM, entry.value().toArray()))
-                      .addHeader(etag(entry.version()));
-              HttpResponse expiring =
+              KeyValue entry = found.orElseThrow(() -> notFound(call));
+              Response response =
+                  withEtag(Response.of(200, Response.BINARY, entry.value()), entry.version());
+              Response expiring =
                   entry
                       .expires()
-                      .map(at -> RawHeader.create("Mesh-Expires", at.toString()))
-                      .<HttpResponse>map(response::addHeader)
+                      .map(at -> response.withHeader("Mesh-Expires", at.toString()))
                       .orElse(response);
               return JsonResponses.markStale(consistency == Consistency.STALE, expiring);
             });
   }
 
-  private CompletionStage<HttpResponse> list(
-      MemoryPath target, Caller caller, Map<String, String> query) {
-    Consistency consistency = consistency(query);
+  private static CompletionStage<Response> list(Memory memory, Call call) {
+    Consistency consistency = consistency(call);
     Listing.Query wanted =
         new Listing.Query(
-            query.getOrDefault("prefix", ""),
-            query.getOrDefault("after", ""),
-            number("limit", query.getOrDefault("limit", DEFAULT_LIMIT)).intValue(),
+            call.parameter("prefix").orElse(""),
+            call.parameter("after").orElse(""),
+            call.number("limit", 1, Memory.MAX_LIST).orElse(DEFAULT_LIMIT).intValue(),
             consistency);
-    return memory(target)
+    return memory
         .list(wanted)
         .thenApply(
             listing ->
                 JsonResponses.markStale(
                     consistency == Consistency.STALE,
-                    JsonResponses.json(200, caller.hideSessions(MemoryJson.write(listing)))));
+                    JsonResponses.ok(call.caller().hideSessions(MemoryJson.write(listing)))));
   }
 
-  private CompletionStage<HttpResponse> watch(
-      MemoryPath target, HttpRequest request, Map<String, String> query) {
+  private CompletionStage<Response> watch(Memory memory, Call call) {
     Optional<Long> since =
-        header(request, "Last-Event-ID")
-            .or(() -> Optional.ofNullable(query.get("since")))
-            .map(text -> number("since", text));
-    Memory memory = memory(target);
+        call.header("Last-Event-ID").or(() -> call.parameter("since")).map(MemoryRoutes::revision);
     return CompletableFuture.completedStage(
         MemoryEvents.response(
-            memory.watch(query.getOrDefault("prefix", ""), since), Caller.of(request)));
+            memory.watch(call.parameter("prefix").orElse(""), since),
+            call.caller(),
+            mesh.system().orElseThrow(() -> Problem.starting(mesh.health()))));
   }
 
-  private CompletionStage<HttpResponse> write(
-      MemoryPath target, HttpRequest request, Map<String, String> query) {
-    Json.refuseUnknownParameters(query, WRITE_PARAMETERS);
-    String key = target.requiredKey();
-    Optional<Duration> ttl =
-        Optional.ofNullable(query.get("ttl")).map(text -> Json.duration("ttl", text));
+  private CompletionStage<Response> write(Memory memory, Call call) {
+    String key = call.path("key");
     WriteOptions how =
-        new WriteOptions(expected(request), ttl, Optional.ofNullable(query.get("session")));
-    Memory memory = memory(target);
-    if (query.containsKey("add")) {
-      return bodies
-          .read(request)
-          .thenCompose(
-              body ->
-                  add(
-                      memory,
-                      key,
-                      query.get("add"),
-                      body.isEmpty() && how.equals(WriteOptions.ALWAYS)));
-    }
-    return bodies
-        .read(request)
-        .thenCompose(body -> memory.write(key, body.toArray(), how))
-        .thenApply(
-            version ->
-                JsonResponses.json(200, JsonResponses.object().put("version", version))
-                    .addHeader(etag(version)));
-  }
-
-  private static CompletionStage<HttpResponse> add(
-      Memory memory, String key, String delta, boolean isAlone) {
-    if (!isAlone) {
-      throw Problem.invalid(
-          "'add' takes no body, 'ttl', 'session' or condition; put the counter with these first");
-    }
-    try {
+        new WriteOptions(
+            expected(call),
+            call.parameter("ttl").map(text -> Json.duration("ttl", text)),
+            call.parameter("session"));
+    Optional<Long> delta = call.number("add", Long.MIN_VALUE, Long.MAX_VALUE);
+    if (delta.isPresent()) {
+      if (!call.body().isEmpty() || !how.equals(WriteOptions.ALWAYS) || mustExist(call)) {
+        throw Problem.invalid(
+            "'add' takes no body, 'ttl', 'session' or condition; put the counter with these first");
+      }
       return memory
-          .add(key, Long.parseLong(delta.strip())) // a plus sign in a query arrives as a space
-          .thenApply(
-              sum -> JsonResponses.json(200, MemoryJson.write(sum)).addHeader(etag(sum.version())));
-    } catch (NumberFormatException e) {
-      throw Problem.invalid("'add' must be a whole number, not '%s'".formatted(delta));
+          .add(key, delta.get())
+          .thenApply(sum -> withEtag(JsonResponses.ok(MemoryJson.write(sum)), sum.version()));
     }
+    byte[] value = call.body().toArray();
+    CompletionStage<Long> written =
+        mustExist(call)
+            ? memory
+                .get(key, Consistency.LINEARIZABLE)
+                .thenCompose(
+                    found ->
+                        replace(
+                            memory,
+                            key,
+                            value,
+                            how,
+                            found.map(KeyValue::version).orElse(Memory.ABSENT),
+                            1))
+            : memory.write(key, value, how);
+    return written.thenApply(
+        version ->
+            withEtag(JsonResponses.ok(JsonResponses.object().put("version", version)), version));
   }
 
-  private CompletionStage<HttpResponse> commit(
-      MemoryPath target, HttpRequest request, Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of());
-    if (target.key().isPresent()) {
+  /** Replaces the value of a key that exists, whatever its version is. */
+  private static CompletionStage<Long> replace(
+      Memory memory, String key, byte[] value, WriteOptions how, long version, int attempt) {
+    if (version == Memory.ABSENT) {
+      throw absent(key);
+    } else if (attempt > MAX_ATTEMPTS) {
       throw new Problem(
-          405,
-          "method-not-allowed",
-          "POST is for the transactions of a namespace; write a single key with PUT");
+          429,
+          "too-much",
+          "others keep changing the key '%s'; nothing was written; try again".formatted(key));
     }
-    Memory memory = memory(target);
-    return bodies
-        .readJson(request)
-        .thenCompose(json -> memory.commit(MemoryJson.readTransaction(json)))
-        .thenApply(versions -> JsonResponses.json(200, MemoryJson.writeVersions(versions)));
+    return memory
+        .write(key, value, new WriteOptions(OptionalLong.of(version), how.ttl(), how.session()))
+        .exceptionallyCompose(
+            failure ->
+                Failures.unwrap(failure) instanceof MismatchException mismatch
+                    ? replace(memory, key, value, how, mismatch.current(), attempt + 1)
+                    : CompletableFuture.failedStage(failure));
   }
 
-  private CompletionStage<HttpResponse> delete(
-      MemoryPath target, HttpRequest request, Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of());
-    String key = target.requiredKey();
-    OptionalLong expected = expected(request);
+  private CompletionStage<Response> commit(Memory memory, Call call) {
+    return memory
+        .commit(MemoryJson.readTransaction(call.json()))
+        .thenApply(versions -> JsonResponses.ok(MemoryJson.writeVersions(versions)));
+  }
+
+  private CompletionStage<Response> delete(Memory memory, Call call) {
+    String key = call.path("key");
+    OptionalLong expected = expected(call);
     if (expected.isPresent() && expected.getAsLong() == Memory.ABSENT) {
       throw Problem.invalid(
           "If-None-Match makes no sense for a deletion; send If-Match: \"version\", or neither");
     }
-    Memory memory = memory(target);
     CompletionStage<Boolean> deleted =
         expected.isPresent() ? memory.delete(key, expected.getAsLong()) : memory.delete(key);
     return deleted.thenApply(
         found -> {
           if (!found) {
-            throw notFound(target, key);
+            throw mustExist(call) ? absent(key) : notFound(call);
           }
-          return JsonResponses.json(200, JsonResponses.object().put("deleted", true));
+          return JsonResponses.ok(JsonResponses.object().put("deleted", true));
         });
   }
 
-  private Memory memory(MemoryPath target) {
-    return mesh.memory(target.namespace()).orElseThrow(() -> Problem.starting(mesh.health()));
+  private static boolean mustExist(Call call) {
+    return call.header("If-Match").filter("*"::equals).isPresent();
   }
 
-  private static OptionalLong expected(HttpRequest request) {
-    Optional<String> match = header(request, "If-Match");
-    Optional<String> noneMatch = header(request, "If-None-Match");
+  private static MemoryException absent(String key) {
+    return new MemoryException(
+        MemoryException.Code.MISMATCH,
+        "'%s' does not exist, and If-Match: * demands that it does; leave the header out"
+            .formatted(key));
+  }
+
+  private static OptionalLong expected(Call call) {
+    Optional<String> match = call.header("If-Match");
+    Optional<String> noneMatch = call.header("If-None-Match");
     if (match.isPresent() && noneMatch.isPresent()) {
       throw Problem.invalid("If-Match and If-None-Match exclude each other; send one");
     }
@@ -268,24 +250,20 @@ final class MemoryRoutes extends AllDirectives {
       }
       return OptionalLong.of(Memory.ABSENT);
     }
-    if (match.isEmpty()) {
+    if (match.isEmpty() || mustExist(call)) {
       return OptionalLong.empty();
     }
     Matcher version = VERSION.matcher(match.get());
     if (!version.matches()) {
       throw Problem.invalid(
-          "If-Match must be a version in quotes, like the ETag \"7\", not '%s'"
+          "If-Match must be * or a version in quotes, like the ETag \"7\", not '%s'"
               .formatted(match.get()));
     }
     return OptionalLong.of(Long.parseLong(version.group(1)));
   }
 
-  private static Optional<String> header(HttpRequest request, String name) {
-    return request.getHeader(name).map(HttpHeader::value);
-  }
-
-  private static Consistency consistency(Map<String, String> query) {
-    String wanted = query.getOrDefault("consistency", "linearizable");
+  private static Consistency consistency(Call call) {
+    String wanted = call.parameter("consistency").orElse("linearizable");
     return switch (wanted) {
       case "linearizable" -> Consistency.LINEARIZABLE;
       case "stale" -> Consistency.STALE;
@@ -295,20 +273,22 @@ final class MemoryRoutes extends AllDirectives {
     };
   }
 
-  private static Long number(String name, String text) {
+  private static Long revision(String text) {
     Matcher number = VERSION.matcher(text);
     if (!number.matches()) {
-      throw Problem.invalid("'%s' must be a whole number, not '%s'".formatted(name, text));
+      throw Problem.invalid("'since' must be a whole number, not '%.100s'".formatted(text));
     }
     return Long.valueOf(number.group(1));
   }
 
-  private static Problem notFound(MemoryPath target, String key) {
+  private static Problem notFound(Call call) {
     return new Problem(
-        404, "not-found", "key '%s' is not in namespace '%s'".formatted(key, target.namespace()));
+        404,
+        "not-found",
+        "key '%s' is not in namespace '%s'".formatted(call.path("key"), call.path("namespace")));
   }
 
-  private static HttpHeader etag(long version) {
-    return RawHeader.create("ETag", "\"" + version + "\"");
+  private static Response withEtag(Response response, long version) {
+    return response.withHeader("ETag", "\"" + version + "\"");
   }
 }

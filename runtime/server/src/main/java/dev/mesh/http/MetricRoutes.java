@@ -1,40 +1,38 @@
 package dev.mesh.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
+import dev.mesh.http.wire.Exchange;
 import dev.mesh.metrics.History;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Prometheus;
 import dev.mesh.metrics.Report;
+import dev.mesh.protocols.Bytes;
 import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.http.javadsl.model.ContentType;
-import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes {@code /v1/metrics}, {@code /v1/history}, {@code /v1/report} and {@code /metrics}. The
  * first request for {@code /metrics} loads Micrometer and starts the timing of requests, so a peer
  * that nobody scrapes avoids both costs.
  */
-final class MetricRoutes extends AllDirectives {
-  private static final ContentType TEXT =
-      ContentTypes.parse("text/plain; version=0.0.4; charset=UTF-8");
+final class MetricRoutes implements AutoCloseable {
+  private static final String TEXT = "text/plain; version=0.0.4; charset=UTF-8";
 
   /**
    * Matches the path prefix that becomes a request's Prometheus label. Clients choose the rest of
@@ -44,83 +42,82 @@ final class MetricRoutes extends AllDirectives {
       Pattern.compile(
           "/mcp|/metrics|/v1/(tasks|work|schedules|groups|memory|sessions|locks|decisions|events)");
 
+  private static final Set<String> METHODS =
+      Set.of("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS");
+
   private final MeshApi mesh;
-  private final ActorSystem system;
+  private final Executor threads;
   private volatile Optional<Prometheus> prometheus = Optional.empty();
 
-  MetricRoutes(MeshApi mesh, ActorSystem system) {
+  /**
+   * @param threads runs the work that would hold up an event loop
+   */
+  MetricRoutes(MeshApi mesh, Executor threads) {
     this.mesh = mesh;
-    this.system = system;
+    this.threads = threads;
   }
 
-  Route route() {
-    return concat(
-        path(
-            "metrics",
-            () -> get(() -> complete(JsonResponses.json(200, Metric.json(mesh.metrics()))))),
-        path("history", () -> reportAs(Report::history)),
-        path("report", () -> reportAs(report -> report.json(true))));
+  List<Route> routes() {
+    return List.of(
+        Route.get(
+            "/v1/metrics", Route.atOnce(call -> JsonResponses.ok(Metric.json(mesh.metrics())))),
+        reportAs("/v1/history", Report::history),
+        reportAs("/v1/report", report -> report.json(true)),
+        Route.get("/metrics", call -> CompletableFuture.supplyAsync(this::scrape, threads)));
   }
 
-  private Route reportAs(Function<Report, JsonNode> form) {
-    return get(
-        () ->
-            parameterMap(
-                query ->
-                    completeWithFuture(
-                        JsonResponses.of(
-                            () ->
-                                report(query)
-                                    .thenApply(it -> JsonResponses.json(200, form.apply(it)))))));
+  private Route reportAs(String path, Function<Report, JsonNode> form) {
+    return Route.get(
+            path,
+            call -> report(call).thenApplyAsync(it -> JsonResponses.ok(form.apply(it)), threads))
+        .taking("timeframe");
   }
 
-  private CompletionStage<Report> report(Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of("timeframe"));
-    Duration timeframe = Json.duration("timeframe", query.getOrDefault("timeframe", "24h"));
+  private CompletionStage<Report> report(Call call) {
+    String text = call.parameter("timeframe").orElse("24h");
+    Duration timeframe = Json.duration("timeframe", text);
     if (timeframe.compareTo(History.LONGEST) > 0) {
       throw Problem.invalid(
-          "the timeframe %s is longer than a peer keeps its metrics; ask for up to 30d"
-              .formatted(query.get("timeframe")));
+          "the timeframe %.100s is longer than a peer keeps its metrics; ask for up to 30d"
+              .formatted(text));
     }
     return mesh.report(timeframe);
   }
 
-  /** Returns the route that Prometheus scrapes. */
-  Route scrape() {
-    return get(
-        () ->
-            complete(
-                HttpResponse.create()
-                    .withEntity(TEXT, prometheus().scrape(mesh.metrics()).getBytes(UTF_8))));
+  private Response scrape() {
+    return Response.of(200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics())));
   }
 
   private synchronized Prometheus prometheus() {
     if (prometheus.isEmpty()) {
-      Prometheus created = new Prometheus();
-      system.getWhenTerminated().thenRun(created::close);
-      prometheus = Optional.of(created);
+      prometheus = Optional.of(new Prometheus());
     }
     return prometheus.get();
   }
 
-  /** Measures how long {@code inner} takes to answer. */
-  Route timed(Route inner) {
-    return extractRequest(request -> prometheus.map(it -> timed(request, inner, it)).orElse(inner));
+  @Override
+  public synchronized void close() {
+    prometheus.ifPresent(Prometheus::close);
   }
 
-  private Route timed(HttpRequest request, Route inner, Prometheus times) {
+  /** Measures how long {@code handler} takes to answer. */
+  CompletionStage<Response> timed(
+      Exchange exchange, Function<Exchange, CompletionStage<Response>> handler) {
+    if (prometheus.isEmpty()) {
+      return handler.apply(exchange);
+    }
     long startNanos = System.nanoTime();
-    Matcher route = ROUTE.matcher(request.getUri().path());
+    Matcher route = ROUTE.matcher(exchange.target());
     String label = route.lookingAt() ? route.group() : "other";
-    return mapResponse(
-        response -> {
-          times.recordRequest(
-              label,
-              request.method().value(),
-              response.status().intValue(),
-              System.nanoTime() - startNanos);
-          return response;
-        },
-        () -> inner);
+    String method = METHODS.contains(exchange.method()) ? exchange.method() : "other";
+    return CompletableFuture.completedFuture(exchange)
+        .thenCompose(handler)
+        .exceptionally(JsonResponses::problem)
+        .whenComplete(
+            (response, never) ->
+                prometheus
+                    .orElseThrow()
+                    .recordRequest(
+                        label, method, response.status(), System.nanoTime() - startNanos));
   }
 }

@@ -1,39 +1,67 @@
 package dev.mesh.http;
 
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Route;
+import dev.mesh.protocols.Bytes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
+import java.util.stream.Stream;
 
 /**
  * Serves the web page that shows the live status of the mesh. Its files are in the resource folder
  * {@code mesh-page}. The files contain no mesh data, so they are served without a token.
  */
-final class PageRoutes extends AllDirectives {
+final class PageRoutes {
   private static final Pattern FILE = Pattern.compile("[a-z]+\\.(?:js|css|svg)");
 
-  /**
-   * These headers forbid content from other origins, inline scripts, and embedding the page in a
-   * frame.
-   */
-  private static final List<HttpHeader> HEADERS =
-      List.of(
-          RawHeader.create(
-              "Content-Security-Policy",
-              "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"),
-          RawHeader.create("X-Content-Type-Options", "nosniff"),
-          RawHeader.create("Cache-Control", "no-store"));
+  private static final Map<String, String> TYPES =
+      Map.of(
+          "html", "text/html; charset=UTF-8",
+          "js", "application/javascript; charset=UTF-8",
+          "css", "text/css; charset=UTF-8",
+          "svg", "image/svg+xml");
 
-  Route route() {
-    return concat(
-        pathSingleSlash(() -> file("index.html")),
-        path(PathMatchers.segment("page").slash(PathMatchers.segment(FILE)), this::file));
+  /** Forbids content from other origins, inline scripts, and embedding the page in a frame. */
+  private static final String POLICY =
+      "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+  /** Returns the routes. They ignore the query, to which links and browsers add their own. */
+  List<Route> routes() {
+    return Stream.of(
+            Route.get("/", Route.atOnce(call -> file("index.html"))),
+            Route.get("/page/{file}", Route.atOnce(call -> part(call.path("file")))))
+        .map(route -> route.with(Route.Trait.PUBLIC).with(Route.Trait.OWN_PARAMETERS))
+        .toList();
   }
 
-  private Route file(String name) {
-    return respondWithHeaders(HEADERS, () -> getFromResource("mesh-page/" + name));
+  private static Response part(String name) {
+    if (!FILE.matcher(name).matches()) {
+      throw notFound(name);
+    }
+    return file(name);
+  }
+
+  private static Response file(String name) {
+    try (InputStream file = PageRoutes.class.getResourceAsStream("/mesh-page/" + name)) {
+      if (file == null) {
+        throw notFound(name);
+      }
+      String type = TYPES.get(name.substring(name.indexOf('.') + 1));
+      return Response.of(200, type, Bytes.wrap(file.readAllBytes()))
+          .withHeader("Content-Security-Policy", POLICY)
+          .withHeader("X-Content-Type-Options", "nosniff")
+          .withHeader("Cache-Control", "no-store");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Problem notFound(String name) {
+    return new Problem(404, "not-found", "the page has no file '%.100s'; open /".formatted(name));
   }
 }

@@ -5,87 +5,75 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.events.PeerMode;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.api.RegistryApi;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.PeerJson;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
-import org.apache.pekko.util.ByteString;
 
 /**
  * The routes below {@code /v1/peers}: the list of peers, and {@code /{id}/drain}, {@code /leave}
  * and {@code /forget}, by which an operator changes a peer's membership state.
  */
-final class PeerRoutes extends AllDirectives {
+final class PeerRoutes {
 
   private final MeshApi mesh;
-  private final BodyReader bodies;
 
-  PeerRoutes(MeshApi mesh, BodyReader bodies) {
+  PeerRoutes(MeshApi mesh) {
     this.mesh = mesh;
-    this.bodies = bodies;
   }
 
-  Route route() {
-    return concat(
-        pathEnd(() -> get(this::list)),
-        path(
-            PathMatchers.segment().slash("drain"),
-            peer ->
-                concat(
-                    post(() -> extractRequest(request -> drain(peer, request))),
-                    delete(() -> change(registry -> registry.drain(peer, false))))),
-        path(
-            PathMatchers.segment().slash("leave"),
-            peer -> post(() -> change(registry -> registry.leave(peer)))),
-        path(PathMatchers.segment().slash("forget"), peers -> post(() -> forget(peers))));
+  List<Route> routes() {
+    return List.of(
+        Route.get("/v1/peers", Route.atOnce(call -> list())),
+        Route.post("/v1/peers/{id}/drain", call -> drain(call, !hasUndo(call))).needing(Role.ADMIN),
+        Route.delete("/v1/peers/{id}/drain", call -> drain(call, false)).needing(Role.ADMIN),
+        Route.post(
+                "/v1/peers/{id}/leave",
+                call -> registry().leave(call.path("id")).thenApply(PeerRoutes::write))
+            .needing(Role.ADMIN),
+        Route.post("/v1/peers/{id}/forget", call -> forget(call.path("id"))).needing(Role.ADMIN));
   }
 
-  private Route list() {
+  private Response list() {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     mesh.peers().forEach(peer -> json.add(PeerJson.write(peer)));
     boolean stale = mesh.health().mode() == PeerMode.READ_ONLY;
-    return complete(JsonResponses.markStale(stale, JsonResponses.json(200, json)));
+    return JsonResponses.markStale(stale, JsonResponses.ok(json));
   }
 
-  /** Drains the peer if the body is empty. The body {@code {"undo":true}} ends the draining. */
-  private Route drain(String peer, HttpRequest request) {
-    return change(
-        registry -> bodies.read(request).thenCompose(body -> registry.drain(peer, !hasUndo(body))));
+  private CompletionStage<Response> drain(Call call, boolean isDraining) {
+    return registry().drain(call.path("id"), isDraining).thenApply(PeerRoutes::write);
   }
 
-  private static boolean hasUndo(ByteString body) {
-    if (body.isEmpty()) {
+  /** Returns whether the body is {@code {"undo":true}}, which ends the draining. */
+  private static boolean hasUndo(Call call) {
+    if (call.body().isEmpty()) {
       return false;
     }
-    JsonNode json = Json.readTree(body.toArray());
+    JsonNode json = call.json();
+    Json.refuseUnknownFields("a drain", json, Set.of("undo"));
     if (!json.isObject() || (!json.isEmpty() && !json.path("undo").isBoolean())) {
       throw Problem.invalid("the body must be {\"undo\":true}, or empty to drain the peer");
     }
     return json.path("undo").asBoolean();
   }
 
-  private Route change(Function<RegistryApi, CompletionStage<RegistryApi.Recorded>> call) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () ->
-                call.apply(mesh.registry().orElseThrow(() -> Problem.starting(mesh.health())))
-                    .thenApply(PeerRoutes::write)));
+  private RegistryApi registry() {
+    return mesh.registry().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 
-  private static HttpResponse write(RegistryApi.Recorded recorded) {
+  private static Response write(RegistryApi.Recorded recorded) {
     return JsonResponses.json(
         200,
         JsonResponses.object()
@@ -99,17 +87,14 @@ final class PeerRoutes extends AllDirectives {
    *
    * @param peers their ids, separated by commas
    */
-  private Route forget(String peers) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () ->
-                mesh.consensus()
-                    .orElseThrow(() -> Problem.starting(mesh.health()))
-                    .forget(new TreeSet<>(List.of(peers.split(","))))
-                    .thenApply(PeerRoutes::write)));
+  private CompletionStage<Response> forget(String peers) {
+    return mesh.consensus()
+        .orElseThrow(() -> Problem.starting(mesh.health()))
+        .forget(new TreeSet<>(List.of(peers.split(","))))
+        .thenApply(PeerRoutes::write);
   }
 
-  private static HttpResponse write(ConsensusApi.Forgotten forgotten) {
+  private static Response write(ConsensusApi.Forgotten forgotten) {
     ObjectNode json = JsonResponses.object();
     forgotten.incomplete().forEach(json.putArray("incomplete")::add);
     forgotten.empty().forEach(json.putArray("empty")::add);

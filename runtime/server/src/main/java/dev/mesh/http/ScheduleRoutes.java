@@ -6,11 +6,12 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.route.Route;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.Schedule.Missed;
 import dev.mesh.task.schedule.Schedule.Overlap;
@@ -23,42 +24,39 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
 
 /** The routes below {@code /v1/schedules}: list, read, put and remove schedules. */
-final class ScheduleRoutes extends AllDirectives {
+final class ScheduleRoutes {
   private static final Set<String> FIELDS = Set.of("when", "zone", "missed", "overlap", "task");
 
   private final MeshApi mesh;
-  private final BodyReader bodies;
 
-  ScheduleRoutes(MeshApi mesh, BodyReader bodies) {
+  ScheduleRoutes(MeshApi mesh) {
     this.mesh = mesh;
-    this.bodies = bodies;
   }
 
-  Route route() {
-    return concat(
-        pathEnd(() -> get(() -> answer(it -> it.list().thenApply(ScheduleRoutes::write)))),
-        path(
-            PathMatchers.segment(),
-            name ->
-                concat(
-                    get(() -> answer(it -> it.get(name).thenApply(found -> found(name, found)))),
-                    put(() -> extractRequest(request -> answer(it -> put(it, name, request)))),
-                    delete(
-                        () -> answer(it -> it.remove(name).thenApply(did -> gone(name, did)))))));
+  List<Route> routes() {
+    return List.of(
+        Route.get(
+            "/v1/schedules",
+            call -> schedules().list().thenApply(all -> JsonResponses.ok(write(all)))),
+        Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
+        Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json())),
+        Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))));
   }
 
-  private CompletionStage<JsonNode> put(Schedules schedules, String name, HttpRequest request) {
-    return bodies
-        .readJson(request)
-        .thenCompose(json -> schedules.put(read(name, json)))
-        .thenApply(next -> object(name).put("next", next.toString()));
+  private CompletionStage<Response> get(String name) {
+    return schedules().get(name).thenApply(found -> JsonResponses.ok(found(name, found)));
+  }
+
+  private CompletionStage<Response> put(String name, JsonNode json) {
+    return schedules()
+        .put(read(name, json))
+        .thenApply(next -> JsonResponses.ok(object(name).put("next", next.toString())));
+  }
+
+  private CompletionStage<Response> remove(String name) {
+    return schedules().remove(name).thenApply(removed -> JsonResponses.ok(gone(name, removed)));
   }
 
   private static Schedule read(String name, JsonNode json) {
@@ -144,12 +142,6 @@ final class ScheduleRoutes extends AllDirectives {
     ObjectNode task = json.putObject("task").put("kind", schedule.task().kind());
     Json.putBytes(task, "payload", schedule.task().payload());
     return json;
-  }
-
-  private Route answer(Function<Schedules, CompletionStage<? extends JsonNode>> call) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () -> call.apply(schedules()).thenApply(json -> JsonResponses.json(200, json))));
   }
 
   private Schedules schedules() {

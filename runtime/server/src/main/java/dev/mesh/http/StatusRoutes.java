@@ -5,56 +5,52 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.DiagnosisJson;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.headers.RetryAfter;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
+import dev.mesh.http.route.Route;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The routes that report the state of the mesh: {@code health}, {@code ready} and {@code status}.
  */
-final class StatusRoutes extends AllDirectives {
+final class StatusRoutes {
   private final MeshApi mesh;
 
   StatusRoutes(MeshApi mesh) {
     this.mesh = mesh;
   }
 
-  Route route() {
-    return concat(path("health", () -> get(this::health)), path("status", () -> get(this::status)));
+  List<Route> routes() {
+    return List.of(
+        Route.get("/v1/health", Route.atOnce(call -> health())),
+        Route.get("/v1/ready", Route.atOnce(call -> ready())).with(Route.Trait.PROBE),
+        Route.get("/v1/status", call -> status()));
   }
 
   /**
-   * Returns the route for probes and load balancers. The route needs no token, so it reveals only
-   * whether this peer accepts work.
+   * Answers probes and load balancers. The route needs no token, so it reveals only whether this
+   * peer accepts work.
    */
-  Route ready() {
-    return get(
-        () -> {
-          boolean isReady = mesh.health().mode() == PeerMode.NORMAL && mesh.tasks().isPresent();
-          HttpResponse response =
-              JsonResponses.json(isReady ? 200 : 503, JsonResponses.object().put("ready", isReady));
-          return complete(isReady ? response : response.addHeader(RetryAfter.create(1L)));
-        });
+  private Response ready() {
+    boolean isReady = mesh.health().mode() == PeerMode.NORMAL && mesh.tasks().isPresent();
+    Response response =
+        JsonResponses.json(isReady ? 200 : 503, JsonResponses.object().put("ready", isReady));
+    return isReady ? response : response.withHeader("Retry-After", "1");
   }
 
-  private Route health() {
+  private Response health() {
     MeshApi.Health health = mesh.health();
     ObjectNode json =
         JsonResponses.object().put("status", health.mode().text()).put("peer", health.peer());
     health.leader().ifPresent(leader -> json.put("leader", leader));
     health.detail().ifPresent(detail -> json.put("detail", detail));
-    return complete(JsonResponses.json(200, json));
+    return JsonResponses.ok(json);
   }
 
-  private Route status() {
-    return completeWithFuture(
-        JsonResponses.of(
-            () ->
-                mesh.diagnose()
-                    .orElseThrow(() -> Problem.starting(mesh.health()))
-                    .thenApply(
-                        diagnosis -> JsonResponses.json(200, DiagnosisJson.write(diagnosis)))));
+  private CompletionStage<Response> status() {
+    return mesh.diagnose()
+        .orElseThrow(() -> Problem.starting(mesh.health()))
+        .thenApply(diagnosis -> JsonResponses.ok(DiagnosisJson.write(diagnosis)));
   }
 }

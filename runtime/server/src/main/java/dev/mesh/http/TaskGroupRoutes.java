@@ -4,25 +4,22 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Set;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and record the
  * beginning and end of the job that these tasks form.
  */
-final class TaskGroupRoutes extends AllDirectives {
+final class TaskGroupRoutes {
   private final MeshApi mesh;
   private final HttpSettings settings;
 
@@ -31,25 +28,24 @@ final class TaskGroupRoutes extends AllDirectives {
     this.settings = settings;
   }
 
-  Route route() {
-    return concat(
-        path(
-            PathMatchers.segment(),
-            name ->
-                concat(
-                    get(() -> parameterMap(query -> count(tasks -> read(tasks, name, query)))),
-                    delete(() -> count(tasks -> tasks.cancelGroup(name))))),
-        path(
-            PathMatchers.segment().slash("begin"),
-            name -> post(() -> answer(tasks -> mesh.jobs().begin(Task.checkGroup(name))))),
-        path(
-            PathMatchers.segment().slash("end"),
-            name -> post(() -> answer(tasks -> end(tasks, name)))));
+  List<Route> routes() {
+    return List.of(
+        Route.get("/v1/groups/{name}", this::read).taking("wait"),
+        Route.delete("/v1/groups/{name}", call -> count(tasks().cancelGroup(call.path("name")))),
+        Route.post("/v1/groups/{name}/begin", this::begin),
+        Route.post(
+            "/v1/groups/{name}/end",
+            call -> end(tasks(), call.path("name")).thenApply(JsonResponses::ok)));
   }
 
-  private CompletionStage<TaskGroup> read(Tasks tasks, String name, Map<String, String> query) {
-    Json.refuseUnknownParameters(query, Set.of("wait"));
-    return tasks.awaitGroup(name, Json.waitOf(query, settings.maxWait()).orElse(Duration.ZERO));
+  private CompletionStage<Response> read(Call call) {
+    Duration wait = call.waitUpTo(settings.maxWait()).orElse(Duration.ZERO);
+    return count(tasks().awaitGroup(call.path("name"), wait));
+  }
+
+  private CompletionStage<Response> begin(Call call) {
+    tasks(); // refuses the call while the peer starts
+    return mesh.jobs().begin(Task.checkGroup(call.path("name"))).thenApply(JsonResponses::ok);
   }
 
   /**
@@ -70,16 +66,12 @@ final class TaskGroupRoutes extends AllDirectives {
         .thenCompose(counts -> mesh.jobs().end(name, counts));
   }
 
-  private Route count(Function<Tasks, CompletionStage<TaskGroup>> call) {
-    return answer(tasks -> call.apply(tasks).thenApply(TaskGroupRoutes::json));
+  private static CompletionStage<Response> count(CompletionStage<TaskGroup> group) {
+    return group.thenApply(TaskGroupRoutes::json).thenApply(JsonResponses::ok);
   }
 
-  private Route answer(Function<Tasks, CompletionStage<ObjectNode>> call) {
-    return completeWithFuture(
-        JsonResponses.of(
-            () ->
-                call.apply(mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health())))
-                    .thenApply(json -> JsonResponses.json(200, json))));
+  private Tasks tasks() {
+    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 
   private static ObjectNode json(TaskGroup group) {

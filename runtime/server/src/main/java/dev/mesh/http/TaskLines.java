@@ -3,113 +3,292 @@ package dev.mesh.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.LineSplitter;
+import dev.mesh.http.body.Outlet;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.json.ExtraFields;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.wire.Exchange;
 import dev.mesh.persistence.Errors;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
-import java.util.Iterator;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.NotUsed;
-import org.apache.pekko.stream.OverflowStrategy;
-import org.apache.pekko.stream.javadsl.Flow;
-import org.apache.pekko.stream.javadsl.Source;
-import org.apache.pekko.util.ByteString;
-import org.apache.pekko.util.ByteStringBuilder;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Submits tasks that arrive as NDJSON, one on each line, and answers with one line for each task in
- * the same order. An invalid line is answered with an error object; the other tasks are still
- * submitted. Blank lines are skipped.
+ * the same order, while the request is still arriving. An invalid line is answered with an error
+ * object; the other tasks are still submitted. Blank lines are skipped. With a wait, a task's line
+ * comes when the task has ended.
  *
  * <p>Lines are submitted in bounded batches, one batch at a time, which slows down a client that
  * sends faster than the mesh accepts. Some clients read no answers until they have sent everything,
  * so a bounded buffer keeps the answers for them. When the buffer is full, the server stops
- * reading.
+ * reading. Used only on the request's event loop, unless a method says otherwise.
  */
-final class TaskLines {
-  private static final Duration BATCH_DELAY = Duration.ofMillis(20);
-  private static final int MAX_BUFFERED_ANSWERS = 512;
+final class TaskLines implements Exchange.BodyReader {
+  static final String TYPE = "application/x-ndjson";
 
+  private static final int MAX_UNANSWERED = 1_000;
+  private static final long MAX_UNSENT_BYTES = 16 << 20;
+
+  /** How many copies of a line a peer holds until the mesh has accepted its task. */
+  private static final int COPIES = 4;
+
+  private static final int SMALL_ANSWER_BYTES = 1024;
+  private static final long RETRY_MILLIS = 20;
+
+  /** A valid line, and the answer that it will get. */
+  private record Line(
+      long number, int size, ExtraFields.Submission sent, CompletableFuture<byte[]> answer) {}
+
+  private final Call call;
+  private final Exchange exchange;
   private final Tasks tasks;
   private final HttpSettings settings;
+  private final Optional<Duration> wait;
+  private final Outlet out;
+  private final LineSplitter splitter;
 
-  TaskLines(Tasks tasks, HttpSettings settings) {
+  private final Queue<Line> unsubmitted = new ArrayDeque<>();
+  private final Queue<CompletableFuture<byte[]>> answers = new ArrayDeque<>();
+  private final AtomicBoolean isStepDue = new AtomicBoolean();
+
+  /** The size of the lines that are read, and not yet accepted by the mesh. */
+  private long heldBytes;
+
+  private long reservedBytes;
+  private boolean isSubmitting;
+  private boolean isRead;
+
+  private TaskLines(
+      Call call, Tasks tasks, HttpSettings settings, Optional<Duration> wait, Outlet out) {
+    this.call = call;
+    this.exchange = call.exchange();
     this.tasks = tasks;
     this.settings = settings;
+    this.wait = wait;
+    this.out = out;
+    this.splitter = new LineSplitter(Math.toIntExact(settings.maxBody()));
   }
 
-  /** Returns the flow from chunks of the request to chunks of the answer. */
-  Flow<ByteString, ByteString, NotUsed> flow() {
-    int maxLine = Math.toIntExact(settings.maxBody());
-    return Flow.of(ByteString.class)
-        .concat(Source.single(ByteString.fromString("\n")))
-        .statefulMapConcat(() -> new LineSplitter(maxLine)::feed)
-        .map(TaskLines::read)
-        .groupedWeightedWithin(
-            settings.batchBytes(), settings.batchTasks(), line -> (long) line.size(), BATCH_DELAY)
-        .mapAsync(1, batch -> Errors.contain(() -> submit(batch)))
-        .buffer(MAX_BUFFERED_ANSWERS, OverflowStrategy.backpressure());
+  static Response response(Call call, Tasks tasks, HttpSettings settings, Optional<Duration> wait) {
+    return Response.stream(
+        TYPE,
+        out -> {
+          out.reportFailureAs(problem -> line(problem.json()));
+          new TaskLines(call, tasks, settings, wait, out).step();
+        });
   }
 
-  private static Line read(LineSplitter.Line line) {
+  @Override
+  public void onPiece(byte[] piece) {
+    splitter.feed(piece).forEach(this::read);
+    step();
+  }
+
+  @Override
+  public void onEnd() {
+    isRead = true;
+    onPiece(new byte[] {'\n'});
+  }
+
+  private void read(LineSplitter.Line line) {
+    CompletableFuture<byte[]> answer = new CompletableFuture<>();
+    answers.add(answer);
     try {
-      Bytes json =
-          line.content()
-              .orElseThrow(
-                  () ->
-                      new Problem(
-                          413, "too-large", "the line is longer than mesh.http.max-body allows"));
-      ExtraFields.Submission sent = Errors.contain(() -> ExtraFields.parse(json.toArray()));
-      return new Line(line.number(), json.length(), Optional.of(sent), null);
+      byte[] json = line.content().orElseThrow(this::tooLong).toArray();
+      exchange.memory().checkFits(Json.treeBytes(json));
+      ExtraFields.Submission sent = Errors.contain(() -> ExtraFields.parse(json));
+      unsubmitted.add(new Line(line.number(), json.length, sent, answer));
+      heldBytes += json.length;
     } catch (RuntimeException e) {
-      return new Line(line.number(), 0, Optional.empty(), Problem.of(e));
+      settle(answer, refusal(line.number(), e));
     }
   }
 
-  private CompletionStage<ByteString> submit(List<Line> batch) {
-    List<Task> valid = batch.stream().flatMap(line -> line.task().stream()).toList();
-    return tasks.enqueueAll(valid).thenApply(outcomes -> answers(batch, outcomes));
+  private Problem tooLong() {
+    return new Problem(
+        413,
+        "too-large",
+        "the line is longer than mesh.http.max-body allows (%d bytes)"
+            .formatted(settings.maxBody()));
   }
 
-  private static ByteString answers(List<Line> batch, List<Tasks.Outcome> outcomes) {
-    Iterator<Tasks.Outcome> next = outcomes.iterator();
-    ByteStringBuilder answers = new ByteStringBuilder();
-    for (Line line : batch) {
-      ObjectNode answer =
-          line.task().isPresent() ? answer(line, next.next()) : refusal(line, line.problem());
-      answers.putBytes(Json.bytes(answer)).putByte((byte) '\n');
+  /** Does whatever can be done now: submits, answers, and reads on or pauses. */
+  private void step() {
+    if (!isSubmitting && !unsubmitted.isEmpty()) {
+      submit(takeBatch());
     }
-    return answers.result();
-  }
-
-  private static ObjectNode answer(Line line, Tasks.Outcome outcome) {
-    return outcome
-        .submitted()
-        .map(submitted -> line.sent().orElseThrow().warnIn(TaskJson.brief(submitted.view())))
-        .orElseGet(() -> refusal(line, Problem.of(outcome.refusal().orElseThrow())));
-  }
-
-  private static ObjectNode refusal(Line line, Problem problem) {
-    ObjectNode json = problem.json().put("line", line.number());
-    line.task().ifPresent(task -> json.put("id", task.id()));
-    return json;
-  }
-
-  /**
-   * A line of the request.
-   *
-   * @param problem why the line has no task; null if the line is a valid task
-   */
-  private record Line(
-      long number, int size, Optional<ExtraFields.Submission> sent, Problem problem) {
-    Optional<Task> task() {
-      return sent.map(ExtraFields.Submission::task);
+    while (!answers.isEmpty() && answers.peek().isDone()) {
+      byte[] answer = answers.remove().join();
+      exchange.memory().release(weight(answer));
+      out.write(answer);
     }
+    if (out.ended().toCompletableFuture().isDone()) {
+      unsubmitted.clear();
+    } else if (isRead) {
+      if (answers.isEmpty()) {
+        out.end();
+      }
+    } else if (mayRead()) {
+      exchange.readBody(this);
+    } else {
+      exchange.pauseBody();
+    }
+  }
+
+  /** Returns whether there is room for more lines. If not, a later step is sure to come. */
+  private boolean mayRead() {
+    if (heldBytes >= 2 * settings.batchBytes() || answers.size() >= MAX_UNANSWERED) {
+      return false;
+    }
+    CompletableFuture<Void> drained = out.drained(MAX_UNSENT_BYTES).toCompletableFuture();
+    if (!drained.isDone()) {
+      var unused = drained.thenRun(this::stepSoon);
+      return false;
+    } else if (!reserve(COPIES * (heldBytes + splitter.heldBytes()))) {
+      var unused =
+          exchange.eventLoop().schedule(this::stepSoon, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      return false;
+    }
+    return true;
+  }
+
+  private boolean reserve(long bytes) {
+    try {
+      if (bytes <= reservedBytes) {
+        exchange.memory().release(reservedBytes - bytes);
+      } else if (splitter.heldBytes() > 0 && answers.isEmpty()) {
+        exchange
+            .memory()
+            .add(bytes - reservedBytes); // half-read lines must not wait for each other
+      } else if (!exchange.memory().tryAdd(bytes - reservedBytes)) {
+        return false;
+      }
+      reservedBytes = bytes;
+      return true;
+    } catch (Problem noMemory) {
+      if (answers.isEmpty()) {
+        out.fail(noMemory);
+      }
+      return false;
+    }
+  }
+
+  /** Schedules a step. Any thread. */
+  private void stepSoon() {
+    if (isStepDue.compareAndSet(false, true)) {
+      exchange
+          .eventLoop()
+          .execute(
+              () -> {
+                isStepDue.set(false);
+                step();
+              });
+    }
+  }
+
+  private List<Line> takeBatch() {
+    List<Line> batch = new ArrayList<>(List.of(unsubmitted.remove()));
+    long bytes = batch.get(0).size();
+    while (!unsubmitted.isEmpty()
+        && batch.size() < settings.batchTasks()
+        && bytes + unsubmitted.peek().size() <= settings.batchBytes()) {
+      bytes += unsubmitted.peek().size();
+      batch.add(unsubmitted.remove());
+    }
+    return batch;
+  }
+
+  private void submit(List<Line> batch) {
+    isSubmitting = true;
+    List<Task> all = batch.stream().map(it -> TaskRoutes.traced(it.sent().task(), call)).toList();
+    CompletableFuture.completedStage(all)
+        .thenCompose(tasks::enqueueAll)
+        .whenCompleteAsync(
+            (outcomes, failure) -> {
+              for (int i = 0; i < batch.size(); i++) {
+                Line line = batch.get(i);
+                heldBytes -= line.size();
+                if (failure == null) {
+                  answer(line, outcomes.get(i));
+                } else {
+                  refuse(line, failure);
+                }
+              }
+              isSubmitting = false;
+              step();
+            },
+            exchange.eventLoop());
+  }
+
+  private void answer(Line line, Tasks.Outcome outcome) {
+    Optional<String> warning = line.sent().warning();
+    CompletableFuture<byte[]> answer = line.answer(); // the line's payload is not kept
+    if (outcome.refusal().isPresent()) {
+      refuse(line, outcome.refusal().get());
+    } else {
+      describe(outcome.submitted().orElseThrow().view())
+          .thenAccept(
+              json -> {
+                warning.ifPresent(text -> json.put("warning", text));
+                settle(answer, json);
+                stepSoon();
+              });
+    }
+  }
+
+  /** Returns the answer for an accepted task. A wait that fails is no error: the mesh has it. */
+  private CompletionStage<ObjectNode> describe(TaskView accepted) {
+    return wait.isEmpty()
+        ? CompletableFuture.completedStage(TaskJson.brief(accepted))
+        : CompletableFuture.completedStage(accepted.id())
+            .thenCompose(id -> tasks.await(id, wait.get()))
+            .exceptionally(failure -> accepted)
+            .thenApply(view -> TaskJson.write(view).without("history"));
+  }
+
+  private void refuse(Line line, Throwable failure) {
+    settle(line.answer(), refusal(line.number(), failure).put("id", line.sent().task().id()));
+  }
+
+  /** Keeps an answer until the earlier ones are sent. Any thread. */
+  private void settle(CompletableFuture<byte[]> answer, ObjectNode json) {
+    byte[] line = line(json);
+    try {
+      exchange.memory().add(weight(line));
+      answer.complete(line);
+    } catch (Problem noMemory) {
+      out.fail(noMemory);
+    }
+  }
+
+  /** Returns how much an answer counts against the server's memory. Only results are large. */
+  private static long weight(byte[] answer) {
+    return answer.length > SMALL_ANSWER_BYTES ? answer.length : 0;
+  }
+
+  private static ObjectNode refusal(long number, Throwable failure) {
+    return JsonResponses.reported(failure).json().put("line", number);
+  }
+
+  private static byte[] line(ObjectNode answer) {
+    byte[] json = Json.bytes(answer);
+    byte[] line = Arrays.copyOf(json, json.length + 1);
+    line[json.length] = '\n';
+    return line;
   }
 }

@@ -3,6 +3,8 @@ package dev.mesh.mcp;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.wire.Exchange;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
 import io.modelcontextprotocol.modern.JsonRpc;
@@ -16,10 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.StreamSupport;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 import reactor.core.publisher.Mono;
 
 /**
@@ -35,12 +33,11 @@ final class Endpoint {
     this.legacy = new LegacyServer(tools, allTools);
   }
 
-  CompletionStage<HttpResponse> answer(Agent agent, HttpRequest http, String body) {
+  CompletionStage<Response> answer(Agent agent, Exchange http, String body) {
     try {
       return JsonRpc.deserializeMessage(Sdk.JSON, body) instanceof JSONRPCRequest request
           ? Sdk.toStage(answer(agent, http, request))
-          : CompletableFuture.completedStage(
-              HttpResponse.create().withStatus(StatusCodes.ACCEPTED));
+          : CompletableFuture.completedStage(Response.empty(202));
     } catch (IOException e) {
       if (e instanceof StreamConstraintsException limit) {
         String why = "the JSON is too deep or too long: " + limit.getOriginalMessage();
@@ -56,7 +53,7 @@ final class Endpoint {
     }
   }
 
-  private Mono<HttpResponse> answer(Agent agent, HttpRequest http, JSONRPCRequest request) {
+  private Mono<Response> answer(Agent agent, Exchange http, JSONRPCRequest request) {
     Map<String, String> expected = MirroredHeaders.of(Sdk.tree(request));
     if (expected.isEmpty()
         && legacy.protocolVersions().containsAll(headers(http, MirroredHeaders.VERSION))) {
@@ -77,19 +74,18 @@ final class Endpoint {
   }
 
   /** Returns the decoded values of a header. A malformed value is returned as an empty string. */
-  private static List<String> headers(HttpRequest http, String name) {
-    return StreamSupport.stream(http.getHeaders().spliterator(), false)
-        .filter(it -> it.name().equalsIgnoreCase(name))
-        .map(it -> Objects.requireNonNullElse(McpHeaderDecoder.decodeValue(it.value()), ""))
+  private static List<String> headers(Exchange http, String name) {
+    return http.headers(name).stream()
+        .map(it -> Objects.requireNonNullElse(McpHeaderDecoder.decodeValue(it), ""))
         .toList();
   }
 
-  private static Mono<HttpResponse> error(Object id, int code, String message) {
+  private static Mono<Response> error(Object id, int code, String message) {
     return Mono.just(
         write(JSONRPCResponse.error(id, new JSONRPCResponse.JSONRPCError(code, message))));
   }
 
-  private static HttpResponse write(JSONRPCResponse response) {
+  private static Response write(JSONRPCResponse response) {
     return JsonResponses.json(
         response.error() == null ? 200 : statusOf(response.error().code()), Sdk.tree(response));
   }

@@ -1,59 +1,63 @@
 package dev.mesh.mcp;
 
-import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.body.BodyReader;
-import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Call;
+import dev.mesh.http.route.Route;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
+import java.util.concurrent.Executor;
 
 /**
  * The route {@code /mcp}. The MCP SDK is loaded at the first request, because most peers never need
  * the SDK.
  */
-public final class McpRoute extends AllDirectives {
+public final class McpRoute {
+  /** How many parsed forms of a message the SDK and the tools hold at once. */
+  private static final int TREES = 6;
+
   private final MeshApi mesh;
-  private final BodyReader bodies;
+  private final Executor threads;
 
   /**
    * The endpoints, keyed by whether they offer all tools (true) or only the default tools (false).
    */
   private final Map<Boolean, CompletionStage<Endpoint>> endpoints = new ConcurrentHashMap<>();
 
-  public McpRoute(MeshApi mesh, BodyReader bodies) {
+  /**
+   * @param threads runs the SDK and the tools, which would hold up an event loop
+   */
+  public McpRoute(MeshApi mesh, Executor threads) {
     this.mesh = mesh;
-    this.bodies = bodies;
+    this.threads = threads;
   }
 
+  /** Returns the route. Each tool checks the role that it needs. */
   public Route route() {
-    return post(
-        () ->
-            extractRequest(
-                request ->
-                    parameterMap(
-                        query ->
-                            completeWithFuture(JsonResponses.of(() -> answer(request, query))))));
+    return Route.post("/mcp", this::answer).needing(Role.READ).with(Route.Trait.OWN_PARAMETERS);
   }
 
-  private CompletionStage<HttpResponse> answer(HttpRequest request, Map<String, String> query) {
-    Agent agent = Agent.of(Caller.of(request), query);
-    CompletionStage<Endpoint> endpoint =
-        endpoints.computeIfAbsent(
-            agent.seesAllTools(),
-            all ->
-                CompletableFuture.supplyAsync(
-                    () -> new Endpoint(mesh, new Tools(mesh, bodies.system().dispatcher()), all)));
-    return bodies
-        .read(request)
-        .thenCompose(
-            body -> endpoint.thenCompose(it -> it.answer(agent, request, body.utf8String())));
+  private CompletionStage<Response> answer(Call call) {
+    Agent agent = Agent.of(call.caller(), call.parameters());
+    byte[] body = call.body().toArray();
+    call.reserveTrees(body, TREES);
+    String message =
+        Json.utf8(body)
+            .orElseThrow(() -> Problem.invalid("the body is not UTF-8; send JSON in UTF-8"));
+    return endpoints
+        .computeIfAbsent(agent.seesAllTools(), this::load)
+        .thenComposeAsync(it -> it.answer(agent, call.exchange(), message), threads);
+  }
+
+  private CompletionStage<Endpoint> load(boolean allTools) {
+    return CompletableFuture.supplyAsync(
+        () -> new Endpoint(mesh, new Tools(mesh, threads), allTools), threads);
   }
 }

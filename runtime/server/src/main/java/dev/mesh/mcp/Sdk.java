@@ -1,8 +1,8 @@
 package dev.mesh.mcp;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.ExactJson;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
@@ -23,7 +23,7 @@ final class Sdk {
   static final String NAME = "mesh";
   static final String VERSION =
       Objects.requireNonNullElse(Sdk.class.getPackage().getImplementationVersion(), "unknown");
-  static final McpJsonMapper JSON = new JacksonMcpJsonMapper(new ObjectMapper());
+  static final McpJsonMapper JSON = new JacksonMcpJsonMapper(ExactJson.newMapper());
   static final JsonSchemaValidator SCHEMAS = new DefaultJsonSchemaValidator();
 
   private static final String AGENT = "agent";

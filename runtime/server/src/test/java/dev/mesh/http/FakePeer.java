@@ -1,7 +1,5 @@
 package dev.mesh.http;
 
-import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.decision.Decisions;
@@ -36,6 +34,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** A real HTTP server over fake tasks, memory and groups, for tests of the routes and commands. */
 public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
@@ -50,10 +50,7 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   private FakePeer(int port, FakeTasks tasks, Map<String, FakeMemory> memories) {
     this.tasks = tasks;
     this.memories = memories;
-    this.server =
-        HttpServer.start(this, settings(port), ConfigFactory.empty(), () -> {})
-            .toCompletableFuture()
-            .join();
+    this.server = HttpServer.start(this, settings(port));
   }
 
   /** Starts a peer that runs {@code echo} and fails all tasks of kind {@code fail}. */

@@ -8,12 +8,11 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.LineSplitter;
 import dev.mesh.http.json.DecisionJson;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.route.Target;
 import dev.mesh.mcp.MirroredHeaders;
 import dev.mesh.protocols.swarm.Reservations;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.util.ByteString;
 
 /**
  * Fuzzes the bodies and paths that clients send. Each refusal must be a client error (4xx), never a
@@ -32,12 +31,9 @@ public final class HttpFuzzer {
         case 0 -> TaskJson.parse(object(data, TASK_FIELDS).put("kind", "echo"));
         case 1 -> DecisionJson.parse(object(data, OTHER_FIELDS).put("body", "b"));
         case 2 -> MirroredHeaders.of(Json.readTree(data.consumeRemainingAsBytes()));
-        case 3 -> new LineSplitter(16).feed(ByteString.fromArray(data.consumeRemainingAsBytes()));
+        case 3 -> new LineSplitter(16).feed(data.consumeRemainingAsBytes());
         case 4 ->
-            MemoryPath.of(
-                HttpRequest.create()
-                    .addHeader(
-                        RawHeader.create("Raw-Request-URI", data.consumeRemainingAsString())));
+            Target.parse(new String(data.consumeRemainingAsBytes(), StandardCharsets.ISO_8859_1));
         default ->
             Reservations.NONE.reserve(reservation("a", data)).reserve(reservation("b", data));
       }

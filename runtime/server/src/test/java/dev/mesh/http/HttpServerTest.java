@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.events.PeerMode;
-import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -18,7 +18,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -78,16 +77,11 @@ class HttpServerTest extends RouteTest {
 
   @Test
   void namesAPortThatIsInUse() {
-    CompletionException failure =
+    UncheckedIOException failure =
         assertThrows(
-            CompletionException.class,
-            () ->
-                HttpServer.start(
-                        peer, FakePeer.settings(peer.port()), ConfigFactory.empty(), () -> {})
-                    .toCompletableFuture()
-                    .join());
-    assertTrue(failure.getCause() instanceof IOException);
-    assertTrue(failure.getCause().getMessage().contains("127.0.0.1:" + peer.port()));
+            UncheckedIOException.class,
+            () -> HttpServer.start(peer, FakePeer.settings(peer.port())));
+    assertTrue(failure.getMessage().contains("127.0.0.1:" + peer.port()));
   }
 
   @Test

@@ -3,7 +3,6 @@ package dev.mesh.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.task.Tasks;
 import java.lang.reflect.InvocationTargetException;
@@ -36,10 +35,7 @@ class RequestErrorsTest {
   static void start() {
     peer = FakePeer.start();
     MeshApi mesh = failing(MeshApi.class, peer);
-    server =
-        HttpServer.start(mesh, FakePeer.settings(0), ConfigFactory.empty(), () -> {})
-            .toCompletableFuture()
-            .join();
+    server = HttpServer.start(mesh, FakePeer.settings(0));
   }
 
   @AfterAll
@@ -67,7 +63,9 @@ class RequestErrorsTest {
     assertInternal("report", "GET", "/v1/report", "application/json", "");
     String task = "{\"kind\":\"echo\"}";
     assertInternal("enqueue", "POST", "/v1/tasks", "application/json", task); // in a later stage
-    assertInternal("enqueueAll", "POST", "/v1/tasks", "application/x-ndjson", task); // in a stream
+    failingMethod = "enqueueAll";
+    String line = send("POST", "/v1/tasks", "application/x-ndjson", task).body();
+    assertEquals("internal", RouteTest.parse(line).path("error").asText());
   }
 
   @ParameterizedTest

@@ -1,25 +1,18 @@
 package dev.mesh.http.access;
 
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.wire.Exchange;
 import dev.mesh.security.Exposure;
 import dev.mesh.security.SharedToken;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
-import org.apache.pekko.http.javadsl.model.AttributeKeys;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Route;
-import org.apache.pekko.stream.javadsl.Source;
-import org.apache.pekko.util.ByteString;
 
 /**
  * Finds the {@link Caller} of each request, and refuses unauthenticated requests.
@@ -30,10 +23,12 @@ import org.apache.pekko.util.ByteString;
  * page that uses DNS rebinding. With the deprecated {@link SharedToken}, a request needs that
  * token.
  */
-public final class AccessControl extends AllDirectives {
+public final class AccessControl {
   private static final Set<String> LOCAL_HOSTS = Set.of("localhost", "127.0.0.1", "::1");
 
   private static final String BEARER = "Bearer ";
+
+  private static final long RECHECK_MILLIS = 1_000;
 
   private final String ownHost;
   private final boolean isLoopback;
@@ -51,99 +46,77 @@ public final class AccessControl extends AllDirectives {
     this.sharedToken = sharedToken;
   }
 
-  /** Passes only the requests of known callers on to {@code inner}. */
-  public Route identified(Route inner) {
-    return extractRequest(
-        request -> {
-          checkOrigin(request);
-          checkSharedToken(request);
-          return tokens.isEmpty()
-              ? as(Caller.TRUSTED, inner)
-              : authenticated(() -> identify(request, tokens.get()), inner);
-        });
+  /**
+   * Returns the caller of a request. A refusal is thrown, or fails the stage. If the caller's token
+   * is revoked while the request waits or streams, the request fails.
+   */
+  public CompletionStage<Caller> identify(Exchange request) {
+    checkOrigin(request);
+    checkSharedToken(request);
+    if (tokens.isEmpty()) {
+      return CompletableFuture.completedFuture(Caller.TRUSTED);
+    }
+    Optional<String> sent = bearer(request); // a token takes precedence over a certificate
+    if (sent.isPresent()) {
+      endIfRevoked(request, sent.get());
+      return owner(sent.get(), "the token is wrong or revoked; ask for one from 'mesh token add'");
+    } else if (request.tls().filter(AccessControl::hasCertificate).isPresent()) {
+      return CompletableFuture.completedFuture(Caller.TRUSTED);
+    }
+    throw unauthorized(
+        "the token is missing; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)");
   }
 
-  /** Passes all requests on to {@code inner}, unless the peer has a {@link SharedToken}. */
-  public Route anonymous(Route inner) {
-    return extractRequest(
-        request -> {
-          checkSharedToken(request);
-          return inner;
-        });
+  private CompletionStage<Caller> owner(String token, String refusal) {
+    return tokens
+        .orElseThrow()
+        .find(token)
+        .thenApply(found -> found.orElseThrow(() -> unauthorized(refusal)));
   }
 
-  private void checkSharedToken(HttpRequest request) {
+  private void endIfRevoked(Exchange request, String token) {
+    Runnable check =
+        () ->
+            owner(
+                    token,
+                    "the token was revoked while this request was open; ask for one from 'mesh token add'")
+                .exceptionally(
+                    refusal -> {
+                      request.fail(refusal);
+                      return null;
+                    });
+    Future<?> checks =
+        request
+            .eventLoop()
+            .scheduleWithFixedDelay(check, RECHECK_MILLIS, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
+    request.ended().thenRun(() -> checks.cancel(false));
+  }
+
+  /** Refuses a request without the {@link SharedToken}, if the peer has one. */
+  public void checkSharedToken(Exchange request) {
     if (sharedToken.isPresent() && bearer(request).filter(sharedToken.get()::matches).isEmpty()) {
       throw unauthorized(
           "this peer needs the token of its setting mesh.http.token; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)");
     }
   }
 
-  private static Optional<String> bearer(HttpRequest request) {
+  private static Optional<String> bearer(Exchange request) {
     return request
-        .getHeader("Authorization")
-        .map(HttpHeader::value)
+        .header("Authorization")
         .filter(sent -> sent.regionMatches(true, 0, BEARER, 0, BEARER.length()))
         .map(sent -> sent.substring(BEARER.length()));
   }
 
-  private Route authenticated(Supplier<CompletionStage<Caller>> identity, Route inner) {
-    return onSuccess(
-        identity,
-        caller ->
-            mapResponse(response -> untilRevoked(response, identity), () -> as(caller, inner)));
-  }
-
-  /**
-   * Checks the caller again before each chunk of a stream, such as a watch, and ends the stream if
-   * the check fails.
-   */
-  private static HttpResponse untilRevoked(
-      HttpResponse response, Supplier<CompletionStage<Caller>> identity) {
-    if (!response.entity().isChunked()) {
-      return response;
+  private void checkOrigin(Exchange request) {
+    if (tokens.isEmpty() && sharedToken.isEmpty() && isLoopback) {
+      // A request without the header is not from a browser.
+      String host = request.header("Host").map(AccessControl::withoutPort).orElse(ownHost);
+      if (!LOCAL_HOSTS.contains(host) && !host.equalsIgnoreCase(ownHost)) {
+        throw Problem.forbidden(
+            "the host '%.200s' is not this machine; use 127.0.0.1".formatted(host));
+      }
     }
-    Source<ByteString, ?> allowed =
-        response
-            .entity()
-            .getDataBytes()
-            .mapAsync(
-                1,
-                chunk ->
-                    identity
-                        .get()
-                        .handle(
-                            (caller, refusal) -> Optional.ofNullable(caller).map(known -> chunk)))
-            .takeWhile(Optional::isPresent)
-            .map(Optional::orElseThrow);
-    return response.withEntity(HttpEntities.create(response.entity().getContentType(), allowed));
-  }
-
-  private Route as(Caller caller, Route inner) {
-    return mapRequest(request -> request.addAttribute(Caller.ATTRIBUTE, caller), () -> inner);
-  }
-
-  /** Requires a role for all requests. */
-  public Route allNeed(Role role, Route inner) {
-    return extractRequest(
-        request -> {
-          Caller.of(request).checkRole(role);
-          return inner;
-        });
-  }
-
-  /** Requires a role for all methods except GET. */
-  public Route changesNeed(Role role, Route inner) {
-    return extractMethod(method -> method.equals(HttpMethods.GET) ? inner : allNeed(role, inner));
-  }
-
-  private void checkOrigin(HttpRequest request) {
-    String host = request.getUri().getHost().address();
-    boolean needsNoToken = tokens.isEmpty() && sharedToken.isEmpty();
-    if (needsNoToken && isLoopback && !LOCAL_HOSTS.contains(host) && !host.equals(ownHost)) {
-      throw Problem.forbidden("the host '%s' is not this machine; use 127.0.0.1".formatted(host));
-    }
-    Optional<String> origin = request.getHeader("Origin").map(HttpHeader::value);
+    Optional<String> origin = request.header("Origin");
     if (origin.isPresent() && isForeign(origin.get(), request)) {
       throw Problem.forbidden(
           "web pages from '%s' may not use this peer; send the request from a program"
@@ -151,34 +124,18 @@ public final class AccessControl extends AllDirectives {
     }
   }
 
-  private static boolean isForeign(String origin, HttpRequest request) {
-    return !origin.equals(
-        request.getUri().getScheme()
-            + "://"
-            + request.getHeader("Host").map(HttpHeader::value).orElse(""));
+  private static String withoutPort(String authority) {
+    int bracket = authority.indexOf(']');
+    if (authority.startsWith("[") && bracket > 0) {
+      return authority.substring(1, bracket);
+    }
+    int colon = authority.indexOf(':');
+    return (colon < 0 ? authority : authority.substring(0, colon)).toLowerCase(Locale.ROOT);
   }
 
-  /** Returns the caller. If a request has a token and a certificate, the token takes precedence. */
-  private static CompletionStage<Caller> identify(HttpRequest request, Tokens tokens) {
-    Optional<String> sent = bearer(request);
-    if (sent.isPresent()) {
-      return tokens
-          .find(sent.get())
-          .thenApply(
-              found ->
-                  found.orElseThrow(
-                      () ->
-                          unauthorized(
-                              "the token is wrong or revoked; ask for one from 'mesh token add'")));
-    }
-    if (request
-        .getAttribute(AttributeKeys.sslSession)
-        .filter(tls -> hasCertificate(tls.getSession()))
-        .isPresent()) {
-      return CompletableFuture.completedStage(Caller.TRUSTED);
-    }
-    throw unauthorized(
-        "the token is missing; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)");
+  private static boolean isForeign(String origin, Exchange request) {
+    String scheme = request.tls().isPresent() ? "https://" : "http://";
+    return !origin.equalsIgnoreCase(scheme + request.header("Host").orElse(""));
   }
 
   /**

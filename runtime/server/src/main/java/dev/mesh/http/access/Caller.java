@@ -8,8 +8,6 @@ import dev.mesh.task.Tasks;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.AttributeKey;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
  * The sender of a request. The checks throw a {@link Problem} if the caller may not do something.
@@ -20,7 +18,8 @@ public record Caller(Optional<String> name, Role role) {
   /** A caller with a peer's certificate, or any caller while security is off. */
   static final Caller TRUSTED = new Caller(Optional.empty(), Role.ADMIN);
 
-  static final AttributeKey<Caller> ATTRIBUTE = AttributeKey.create("caller", Caller.class);
+  /** The caller of a route that needs no token. */
+  public static final Caller ANONYMOUS = new Caller(Optional.empty(), Role.READ);
 
   /** The prefix of the namespaces that hold tokens and the state of agents. */
   private static final String INTERNAL = "mesh.";
@@ -32,11 +31,6 @@ public record Caller(Optional<String> name, Role role) {
   private static final String RECORDS = "mesh";
 
   private static final int SHOWN_OF_SESSION = 8;
-
-  /** Returns the caller of a request that has passed {@link AccessControl}. */
-  public static Caller of(HttpRequest request) {
-    return request.getAttribute(ATTRIBUTE).orElseThrow();
-  }
 
   public boolean has(Role needed) {
     return role.compareTo(needed) >= 0;

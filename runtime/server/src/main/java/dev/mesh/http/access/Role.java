@@ -16,11 +16,11 @@ public enum Role {
   /** Manages peers, replication groups and tokens, and pauses kinds of tasks. */
   ADMIN;
 
-  String text() {
+  public String text() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  static Role parse(String text) {
+  public static Role parse(String text) {
     return Stream.of(values())
         .filter(role -> role.text().equals(text))
         .findFirst()

@@ -54,7 +54,7 @@ public final class Tokens {
   private static final long READ_TIMEOUT_MILLIS = 2_000;
 
   /** A token without its secret. */
-  record Stored(String name, Role role, String hash, String created) {}
+  public record Stored(String name, Role role, String hash, String created) {}
 
   /** The cached copy: the owner of each token by the token's hash, and the time of the read. */
   private record Copy(Map<String, Caller> callers, long readNanos) {
@@ -87,7 +87,7 @@ public final class Tokens {
   }
 
   /** Makes a token and returns it. */
-  CompletionStage<String> add(String name, Role role) {
+  public CompletionStage<String> add(String name, Role role) {
     Roster.checkName("a token", name);
     if (mesh.peers().stream().anyMatch(peer -> peer.id().equals(name))) {
       throw Problem.invalid(
@@ -118,11 +118,11 @@ public final class Tokens {
   }
 
   /** Deletes a token, and returns whether it existed. */
-  CompletionStage<Boolean> revoke(String name) {
+  public CompletionStage<Boolean> revoke(String name) {
     return memory().delete(name);
   }
 
-  CompletionStage<List<Stored>> list(Consistency consistency) {
+  public CompletionStage<List<Stored>> list(Consistency consistency) {
     return memory()
         .listAll("", consistency)
         .thenApply(all -> all.stream().flatMap(Tokens::parse).toList());

@@ -5,15 +5,15 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.ExactJson;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.DurationText;
 import dev.mesh.protocols.Spelling;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +25,7 @@ import java.util.Set;
  */
 public final class Json {
   static final ObjectMapper MAPPER =
-      new ObjectMapper()
+      ExactJson.newMapper()
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .enable(com.fasterxml.jackson.core.JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
 
@@ -35,6 +35,14 @@ public final class Json {
    * message may quote a long name from the request.
    */
   private static final String SOURCE = " ?\\(?[a-z ]{0,40} at \\[Source: [^\\]]{0,300}\\]\\)?";
+
+  /** Parsed JSON up to this size does not count against the server's memory for requests. */
+  public static final long SMALL_TREE_BYTES = 16 * 1024;
+
+  private static final int NODE_BYTES = 64;
+
+  /** What the JDK's decoder writes for bytes that are not UTF-8. */
+  private static final char REPLACEMENT = 0xFFFD;
 
   private Json() {}
 
@@ -70,7 +78,7 @@ public final class Json {
   }
 
   /** Refuses unknown query parameters, because a misspelt one would otherwise be ignored. */
-  public static void refuseUnknownParameters(Map<String, String> query, Set<String> known) {
+  public static void refuseUnknownParameters(Map<String, ?> query, Set<String> known) {
     for (String name : query.keySet()) {
       if (!known.contains(name)) {
         throw Problem.invalid(
@@ -91,25 +99,42 @@ public final class Json {
                         .formatted(name, text)));
   }
 
-  /**
-   * Returns how long a long-polling request may wait: the parameter {@code wait}, at most {@code
-   * max}.
-   */
-  public static Optional<Duration> waitOf(Map<String, String> query, Duration max) {
-    return waitOf(Optional.ofNullable(query.get("wait")), max);
-  }
-
-  static Optional<Duration> waitOf(Optional<String> text, Duration max) {
+  /** Returns how long a long-polling request may wait: {@code text}, at most {@code max}. */
+  public static Optional<Duration> waitOf(Optional<String> text, Duration max) {
     return text.map(it -> duration("wait", it)).map(wait -> wait.compareTo(max) < 0 ? wait : max);
   }
 
   /** Writes bytes as text if they are UTF-8, else as base64 in the field {@code <name>Base64}. */
   public static void putBytes(ObjectNode json, String name, Bytes value) {
-    try {
-      json.put(name, StandardCharsets.UTF_8.newDecoder().decode(value.buffer()).toString());
-    } catch (CharacterCodingException e) {
-      ByteBuffer encoded = Base64.getEncoder().encode(value.buffer());
-      json.put(name + "Base64", StandardCharsets.ISO_8859_1.decode(encoded).toString());
+    byte[] bytes = value.toArray();
+    utf8(bytes)
+        .ifPresentOrElse(
+            text -> json.put(name, text),
+            () -> json.put(name + "Base64", Base64.getEncoder().encodeToString(bytes)));
+  }
+
+  /** Decodes bytes; empty if they are not UTF-8. */
+  public static Optional<String> utf8(byte[] bytes) {
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    boolean isExact =
+        text.indexOf(REPLACEMENT) < 0
+            || Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes);
+    return isExact ? Optional.of(text) : Optional.empty();
+  }
+
+  /** Estimates the memory that the parsed form of {@code json} takes, without parsing it. */
+  public static long treeBytes(byte[] json) {
+    long nodes = 0;
+    boolean isInString = false;
+    for (int i = 0; i < json.length; i++) {
+      if (json[i] == '"') {
+        isInString = !isInString;
+      } else if (isInString) {
+        i += json[i] == '\\' ? 1 : 0;
+      } else if (json[i] == ',' || json[i] == ':' || json[i] == '{' || json[i] == '[') {
+        nodes++;
+      }
     }
+    return json.length + nodes * NODE_BYTES;
   }
 }

@@ -12,6 +12,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of the
@@ -23,7 +24,48 @@ public final class JsonFields {
   private JsonFields() {}
 
   public static Optional<String> text(JsonNode object, String name) {
+    return string(object, name).map(text -> wellFormed(name, text));
+  }
+
+  /**
+   * Reads a message for people. Half of a surrogate pair is written out as an escape, because to
+   * refuse it would lose the message.
+   */
+  public static Optional<String> note(JsonNode object, String name) {
+    return string(object, name).map(text -> isWellFormed(text) ? text : escaped(text));
+  }
+
+  private static Optional<String> string(JsonNode object, String name) {
     return find(object, name, JsonNode::isTextual, "a string").map(JsonNode::textValue);
+  }
+
+  /** Refuses half of a surrogate pair, which JSON can express and UTF-8 cannot. */
+  private static String wellFormed(String name, String text) {
+    if (!isWellFormed(text)) {
+      throw Problem.invalid(
+          "'%s' has half of a surrogate pair, which is no text: \"%.100s\"; send whole characters, or bytes as base64"
+              .formatted(name, escaped(text)));
+    }
+    return text;
+  }
+
+  private static boolean isWellFormed(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))) {
+        return text.codePoints().noneMatch(JsonFields::isSurrogate);
+      }
+    }
+    return true;
+  }
+
+  private static boolean isSurrogate(int codePoint) {
+    return Character.getType(codePoint) == Character.SURROGATE;
+  }
+
+  private static String escaped(String text) {
+    return text.codePoints()
+        .mapToObj(it -> isSurrogate(it) ? "\\u%04x".formatted(it) : Character.toString(it))
+        .collect(Collectors.joining());
   }
 
   public static Optional<Duration> duration(JsonNode object, String name) {
@@ -102,7 +144,7 @@ public final class JsonFields {
     List<String> texts = new ArrayList<>();
     for (JsonNode element : value) {
       if (element.isTextual()) {
-        texts.add(element.textValue());
+        texts.add(wellFormed(name, element.textValue()));
       }
     }
     if (!value.isArray() || texts.size() != value.size()) {
@@ -127,7 +169,10 @@ public final class JsonFields {
       return base64.map(text -> decode(name, text));
     }
     return value.map(
-        it -> it.isTextual() ? Bytes.utf8(it.textValue()) : Bytes.wrap(Json.bytes(it)));
+        it ->
+            it.isTextual()
+                ? Bytes.utf8(wellFormed(name, it.textValue()))
+                : Bytes.wrap(Json.bytes(it)));
   }
 
   private static Bytes decode(String name, String base64) {

@@ -4,77 +4,60 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
-import dev.mesh.persistence.Errors;
-import dev.mesh.persistence.Failures;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
-import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.http.scaladsl.model.EntityStreamException;
-import org.apache.pekko.http.scaladsl.model.EntityStreamSizeException;
+import dev.mesh.protocols.Bytes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Creates JSON responses, including the error responses for failures. */
 public final class JsonResponses {
+  public static final String TYPE = "application/json";
+
   private static final Logger LOG = LoggerFactory.getLogger(JsonResponses.class);
 
   private JsonResponses() {}
-
-  /**
-   * Returns the response of {@code call}, or an error response if the call fails. The stage never
-   * fails.
-   */
-  public static CompletionStage<HttpResponse> of(Supplier<CompletionStage<HttpResponse>> call) {
-    CompletionStage<HttpResponse> response;
-    try {
-      response = Errors.contain(call);
-    } catch (RuntimeException e) {
-      response = CompletableFuture.failedFuture(e);
-    }
-    return response.exceptionally(failure -> problem(Problem.of(withBodySize(failure))));
-  }
 
   public static ObjectNode object() {
     return JsonNodeFactory.instance.objectNode();
   }
 
-  public static HttpResponse json(int status, JsonNode json) {
-    return HttpResponse.create()
-        .withStatus(StatusCodes.get(status))
-        .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, Json.bytes(json)));
+  public static Response ok(JsonNode json) {
+    return json(200, json);
   }
 
-  public static HttpResponse problem(Problem problem) {
-    if (problem.status() == StatusCodes.INTERNAL_SERVER_ERROR.intValue()) {
+  public static Response json(int status, JsonNode json) {
+    return Response.of(status, TYPE, Bytes.wrap(Json.bytes(json)));
+  }
+
+  /**
+   * Converts a failure to the problem that the client sees, and logs it if the peer is at fault.
+   */
+  public static Problem reported(Throwable failure) {
+    Problem problem = Problem.of(failure);
+    if (problem.status() == 500) {
       LOG.error("A request failed", problem);
     }
-    HttpResponse response = json(problem.status(), problem.json());
-    if (problem.status() == StatusCodes.UNAUTHORIZED.intValue()) {
-      return response.addHeader(RawHeader.create("WWW-Authenticate", "Bearer"));
+    return problem;
+  }
+
+  public static Response problem(Throwable failure) {
+    Problem problem = reported(failure);
+    return problem(problem, problem.json());
+  }
+
+  /** Returns the response for a problem whose JSON has further fields. */
+  public static Response problem(Problem problem, ObjectNode json) {
+    Response response = json(problem.status(), json);
+    if (problem.status() == 401) {
+      return response.withHeader("WWW-Authenticate", "Bearer");
     }
     return problem
         .retryAfterSeconds()
-        .map(seconds -> response.addHeader(RawHeader.create("Retry-After", seconds.toString())))
+        .map(seconds -> response.withHeader("Retry-After", seconds.toString()))
         .orElse(response);
   }
 
   /** Adds the header {@code Mesh-Stale: true} if the response may be out of date. */
-  public static HttpResponse markStale(boolean stale, HttpResponse response) {
-    return stale ? response.addHeader(RawHeader.create("Mesh-Stale", "true")) : response;
-  }
-
-  private static Throwable withBodySize(Throwable failure) {
-    Throwable cause = Failures.unwrap(failure);
-    return cause instanceof EntityStreamSizeException || cause instanceof EntityStreamException
-        ? new Problem(
-            413,
-            "too-large",
-            "the body is longer than mesh.http.max-body allows; send less at once")
-        : failure;
+  public static Response markStale(boolean stale, Response response) {
+    return stale ? response.withHeader("Mesh-Stale", "true") : response;
   }
 }

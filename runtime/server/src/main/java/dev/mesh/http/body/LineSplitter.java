@@ -5,7 +5,6 @@ import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.util.ByteString;
 
 /**
  * Splits a stream of bytes into lines and drops blank lines. A line that is too long is reported
@@ -14,7 +13,7 @@ import org.apache.pekko.util.ByteString;
  */
 public final class LineSplitter {
   private final int maxLine;
-  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private ByteArrayOutputStream line = new ByteArrayOutputStream();
   private boolean tooLong;
   private long number = 1;
 
@@ -26,9 +25,8 @@ public final class LineSplitter {
   }
 
   /** Reads the next chunk and returns the lines that end in it. */
-  public List<Line> feed(ByteString chunk) {
+  public List<Line> feed(byte[] bytes) {
     List<Line> lines = new ArrayList<>();
-    byte[] bytes = chunk.toArray();
     int start = 0;
     for (int i = 0; i < bytes.length; i++) {
       if (bytes[i] == '\n') {
@@ -41,10 +39,15 @@ public final class LineSplitter {
     return lines;
   }
 
+  /** Returns the size of the line that has not ended yet. */
+  public int heldBytes() {
+    return line.size();
+  }
+
   private void take(byte[] bytes, int from, int to) {
     tooLong |= line.size() + (to - from) > maxLine;
     if (tooLong) {
-      line.reset();
+      line = new ByteArrayOutputStream();
     } else {
       line.write(bytes, from, to - from);
     }
@@ -59,7 +62,7 @@ public final class LineSplitter {
         lines.add(new Line(number, Optional.of(content)));
       }
     }
-    line.reset();
+    line = new ByteArrayOutputStream();
     tooLong = false;
     number++;
   }

@@ -3,40 +3,37 @@ package dev.mesh.http.body;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.http.api.Problem;
-import java.time.Duration;
+import java.io.ByteArrayOutputStream;
 import java.util.Optional;
-import org.apache.pekko.NotUsed;
-import org.apache.pekko.http.javadsl.model.ContentType;
-import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.japi.pf.PFBuilder;
-import org.apache.pekko.stream.javadsl.Source;
-import org.apache.pekko.util.ByteString;
+import java.util.concurrent.CompletionStage;
 
 /** Writes server-sent events: a name, an optional id, and JSON as data. */
 public final class ServerSentEvents {
-  private static final ContentType TYPE = ContentTypes.parse("text/event-stream");
+  private static final byte[] EMPTY_COMMENT = ":\n\n".getBytes(UTF_8);
+  private static final byte[] END_OF_EVENT = "\n\n".getBytes(UTF_8);
 
-  /** The keep-alive interval. Proxies close idle connections, typically after 30 to 60 seconds. */
-  private static final Duration KEEP_ALIVE = Duration.ofSeconds(25);
-
-  private static final ByteString EMPTY_COMMENT = ByteString.fromString(":\n\n");
+  /** A stream pauses while its client has more than this left to take. */
+  private static final long MAX_UNSENT_BYTES = 256 * 1024;
 
   private ServerSentEvents() {}
 
   /**
-   * Returns a response that streams {@code events}. If the stream fails, its last event is {@code
-   * error}.
+   * Returns a response that streams the events of {@code producer}. If the stream fails, its last
+   * event is {@code error}.
    */
-  public static HttpResponse response(Source<ByteString, NotUsed> events) {
-    Source<ByteString, NotUsed> stream =
-        events
-            .recover(
-                new PFBuilder<Throwable, ByteString>().matchAny(ServerSentEvents::failure).build())
-            .keepAlive(KEEP_ALIVE, () -> EMPTY_COMMENT);
-    return HttpResponse.create().withEntity(HttpEntities.create(TYPE, stream));
+  public static Response response(Response.Producer producer) {
+    return Response.stream(
+        "text/event-stream",
+        out -> {
+          out.keepAliveWith(EMPTY_COMMENT);
+          out.reportFailureAs(problem -> event("error", Optional.empty(), problem.json()));
+          producer.start(out);
+        });
+  }
+
+  /** Returns a stage that completes when the stream may send more events. */
+  public static CompletionStage<Void> room(Outlet out) {
+    return out.drained(MAX_UNSENT_BYTES);
   }
 
   /**
@@ -44,19 +41,13 @@ public final class ServerSentEvents {
    *
    * @param id the event's id, which a client sends back as {@code Last-Event-ID} when it reconnects
    */
-  public static ByteString event(String name, Optional<String> id, JsonNode data) {
-    return ByteString.fromString(
-        "event: "
-            + name
-            + "\n"
-            + id.map(text -> "id: " + text + "\n").orElse("")
-            + "data: "
-            + new String(Json.bytes(data), UTF_8)
-            + "\n\n",
-        UTF_8);
-  }
-
-  private static ByteString failure(Throwable failure) {
-    return event("error", Optional.empty(), Problem.of(failure).json());
+  public static byte[] event(String name, Optional<String> id, JsonNode data) {
+    String head = "event: " + name + "\n" + id.map(it -> "id: " + it + "\n").orElse("") + "data: ";
+    byte[] json = Json.bytes(data);
+    var event = new ByteArrayOutputStream(head.length() + json.length + END_OF_EVENT.length);
+    event.writeBytes(head.getBytes(UTF_8));
+    event.writeBytes(json);
+    event.writeBytes(END_OF_EVENT);
+    return event.toByteArray();
   }
 }

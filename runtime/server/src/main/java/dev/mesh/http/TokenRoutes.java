@@ -1,53 +1,41 @@
-package dev.mesh.http.access;
+package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Role;
+import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.BodyReader;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Route;
 import dev.mesh.memory.Consistency;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.PathMatchers;
-import org.apache.pekko.http.javadsl.server.Route;
+import java.util.stream.Stream;
 
 /** The routes below {@code /v1/tokens}: make, list and revoke tokens. */
-public final class TokenRoutes extends AllDirectives {
+final class TokenRoutes {
   private final Tokens tokens;
-  private final BodyReader bodies;
 
-  public TokenRoutes(Tokens tokens, BodyReader bodies) {
+  TokenRoutes(Tokens tokens) {
     this.tokens = tokens;
-    this.bodies = bodies;
   }
 
-  public Route route() {
-    return concat(
-        pathEnd(
-            () ->
-                concat(
-                    get(() -> answer(this::list)),
-                    post(
-                        () ->
-                            extractRequest(
-                                request ->
-                                    answer(
-                                        () -> bodies.readJson(request).thenCompose(this::add)))))),
-        path(PathMatchers.segment(), name -> delete(() -> answer(() -> revoke(name)))));
+  List<Route> routes() {
+    return Stream.of(
+            Route.get("/v1/tokens", call -> list()),
+            Route.post("/v1/tokens", call -> add(call.json())),
+            Route.delete("/v1/tokens/{name}", call -> revoke(call.path("name"))))
+        .map(route -> route.needing(Role.ADMIN))
+        .toList();
   }
 
-  private Route answer(Supplier<CompletionStage<HttpResponse>> call) {
-    return completeWithFuture(JsonResponses.of(call));
-  }
-
-  private CompletionStage<HttpResponse> add(JsonNode json) {
+  private CompletionStage<Response> add(JsonNode json) {
     Json.refuseUnknownFields("a token", json, Set.of("name", "role"));
     String name =
         JsonFields.text(json, "name").orElseThrow(() -> Problem.missing("name", "\"reviewer\""));
@@ -57,7 +45,7 @@ public final class TokenRoutes extends AllDirectives {
         .thenApply(token -> JsonResponses.json(201, write(name, role).put("token", token)));
   }
 
-  private CompletionStage<HttpResponse> list() {
+  private CompletionStage<Response> list() {
     return tokens
         .list(Consistency.LINEARIZABLE)
         .thenApply(
@@ -68,7 +56,7 @@ public final class TokenRoutes extends AllDirectives {
             });
   }
 
-  private CompletionStage<HttpResponse> revoke(String name) {
+  private CompletionStage<Response> revoke(String name) {
     return tokens
         .revoke(name)
         .thenApply(

@@ -1,0 +1,107 @@
+package dev.mesh.http.route;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.http.access.Caller;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.wire.Exchange;
+import dev.mesh.protocols.Bytes;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A request that has reached its route. Invalid values throw a {@link Problem}.
+ *
+ * @param names the parts of the path, by their names in the route's template
+ * @param query all values of each query parameter
+ * @param body the body; empty if the route reads the body itself
+ */
+public record Call(
+    Exchange exchange,
+    Caller caller,
+    Map<String, String> names,
+    Map<String, List<String>> query,
+    Bytes body) {
+
+  /** Returns a part of the path. */
+  public String path(String name) {
+    return names.get(name);
+  }
+
+  public Optional<String> header(String name) {
+    return exchange.header(name);
+  }
+
+  /** Returns a query parameter that may be given once. */
+  public Optional<String> parameter(String name) {
+    List<String> values = query.get(name);
+    if (values == null) {
+      return Optional.empty();
+    } else if (values.size() > 1 && values.stream().distinct().count() > 1) {
+      throw Problem.invalid(
+          "the query parameter '%s' has the values %.200s; give only one".formatted(name, values));
+    }
+    return Optional.of(values.get(0));
+  }
+
+  /** Returns all query parameters. Each may be given once. */
+  public Map<String, String> parameters() {
+    Map<String, String> all = new LinkedHashMap<>();
+    query.keySet().forEach(name -> all.put(name, parameter(name).orElseThrow()));
+    return all;
+  }
+
+  public Optional<Boolean> flag(String name) {
+    return parameter(name)
+        .map(
+            text -> {
+              if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+                throw Problem.invalid(
+                    "'%s' must be true or false, not \"%.100s\"".formatted(name, text));
+              }
+              return text.equalsIgnoreCase("true");
+            });
+  }
+
+  public Optional<Long> number(String name, long min, long max) {
+    return parameter(name).map(text -> number(name, text, min, max));
+  }
+
+  /** Parses a whole number from {@code min} to {@code max}. */
+  public static long number(String name, String text, long min, long max) {
+    try {
+      long number = Long.parseLong(text.strip()); // a plus sign in a query arrives as a space
+      if (number >= min && number <= max) {
+        return number;
+      }
+    } catch (NumberFormatException e) {
+      // refused below
+    }
+    throw Problem.invalid(
+        "'%s' must be a whole number from %d to %d, not \"%.100s\""
+            .formatted(name, min, max, text));
+  }
+
+  /** Returns how long the call may wait: the parameter {@code wait}, at most {@code max}. */
+  public Optional<Duration> waitUpTo(Duration max) {
+    return Json.waitOf(parameter("wait"), max);
+  }
+
+  /** Parses the body. The tree counts against the server's memory for requests. */
+  public JsonNode json() {
+    byte[] json = body.toArray();
+    reserveTrees(json, 1);
+    return Json.readTree(json);
+  }
+
+  /** Reserves the memory for {@code copies} parsed forms of {@code json}, unless it is little. */
+  public void reserveTrees(byte[] json, int copies) {
+    long bytes = copies * Json.treeBytes(json);
+    if (bytes > Json.SMALL_TREE_BYTES) {
+      exchange.memory().add(bytes);
+    }
+  }
+}

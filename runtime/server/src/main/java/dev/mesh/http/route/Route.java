@@ -1,0 +1,89 @@
+package dev.mesh.http.route;
+
+import dev.mesh.http.access.Role;
+import dev.mesh.http.body.Response;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * A method and a path, and the code that answers them. By default, GET needs the role {@code read},
+ * other methods need {@code work}, and there are no query parameters.
+ *
+ * @param template the path, in which <code>{name}</code> stands for one segment, and a last <code>
+ *     {name...}</code> for the rest of the path
+ * @param parameters the known query parameters; others are refused
+ */
+public record Route(
+    String method,
+    String template,
+    Handler handler,
+    Role role,
+    Set<String> parameters,
+    Set<Trait> traits) {
+
+  /** Answers a call. It runs on an event loop, and must not block. */
+  @FunctionalInterface
+  public interface Handler {
+    CompletionStage<Response> answer(Call call);
+  }
+
+  /** The ways in which a route differs from the usual ones. */
+  public enum Trait {
+    /** Anybody may call the route, because it reveals nothing. */
+    PUBLIC,
+    /** The route needs no token of a secure mesh, but does need the deprecated shared token. */
+    PROBE,
+    /** The route checks its query parameters itself. */
+    OWN_PARAMETERS,
+    /** The route reads the body itself. */
+    OWN_BODY,
+    /** The route only explains a common mistake, and is not offered. */
+    MISTAKE
+  }
+
+  public static Route get(String template, Handler handler) {
+    return new Route("GET", template, handler, Role.READ, Set.of(), Set.of());
+  }
+
+  public static Route post(String template, Handler handler) {
+    return change("POST", template, handler);
+  }
+
+  public static Route put(String template, Handler handler) {
+    return change("PUT", template, handler);
+  }
+
+  public static Route delete(String template, Handler handler) {
+    return change("DELETE", template, handler);
+  }
+
+  private static Route change(String method, String template, Handler handler) {
+    return new Route(method, template, handler, Role.WORK, Set.of(), Set.of());
+  }
+
+  /** Returns a handler for a response that is known at once. */
+  public static Handler atOnce(Function<Call, Response> answer) {
+    return call -> CompletableFuture.completedFuture(answer.apply(call));
+  }
+
+  public Route needing(Role needed) {
+    return new Route(method, template, handler, needed, parameters, traits);
+  }
+
+  public Route taking(String... names) {
+    return new Route(method, template, handler, role, Set.of(names), traits);
+  }
+
+  public Route with(Trait trait) {
+    Set<Trait> all = EnumSet.of(trait);
+    all.addAll(traits);
+    return new Route(method, template, handler, role, parameters, all);
+  }
+
+  public boolean has(Trait trait) {
+    return traits.contains(trait);
+  }
+}
