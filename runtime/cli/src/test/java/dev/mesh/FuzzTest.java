@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.code_intelligence.jazzer.Jazzer;
 import dev.mesh.groups.link.LinkFuzzer;
 import dev.mesh.http.HttpFuzzer;
+import dev.mesh.http.wire.ConnectionFuzzer;
 import dev.mesh.peer.protocols.WireFuzzer;
 import dev.mesh.task.service.ServiceFuzzer;
 import java.nio.file.Files;
@@ -26,7 +27,13 @@ class FuzzTest {
 
   @ParameterizedTest
   @ValueSource(
-      classes = {LinkFuzzer.class, ServiceFuzzer.class, WireFuzzer.class, HttpFuzzer.class})
+      classes = {
+        LinkFuzzer.class,
+        ServiceFuzzer.class,
+        WireFuzzer.class,
+        HttpFuzzer.class,
+        ConnectionFuzzer.class
+      })
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void noInputBreaksADecoder(Class<?> target) throws Exception {
     Path folder = Path.of("target", "fuzz", target.getSimpleName()).toAbsolutePath();

@@ -139,8 +139,8 @@ class LayersTest {
 
   /**
    * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes
-   * the future when the actor system terminates. The rule leaves out futures that only the store or
-   * the process completes.
+   * the future when the actor system terminates. The rule leaves out futures that only the store, a
+   * connection or the process completes.
    */
   @ArchTest
   static final ArchRule everyCallEnds =
@@ -150,7 +150,10 @@ class LayersTest {
               "dev.mesh.cli..",
               "dev.mesh.node..",
               "dev.mesh.persistence.local..",
-              "dev.mesh.persistence.store..")
+              "dev.mesh.persistence.store..",
+              "dev.mesh.http.wire..")
+          .and()
+          .haveSimpleNameNotStartingWith("TaskLines")
           .and()
           .doNotBelongToAnyOf(OpenCalls.class, PeerLifecycle.class, ReplicatedLogExtension.class)
           .and()

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -85,6 +86,14 @@ public sealed interface Call {
       boolean ownsSession,
       boolean repeated)
       implements Call {}
+
+  /**
+   * Ends a {@link Claim} whose program has gone. The ledger answers both calls without tasks.
+   *
+   * @param worker the worker of the claim
+   * @param tasks the tasks that the claim got, and the program never saw; they wait again
+   */
+  record Withdraw(long number, WorkerId worker, List<String> tasks) implements Call {}
 
   /**
    * Selects tasks for a claim.

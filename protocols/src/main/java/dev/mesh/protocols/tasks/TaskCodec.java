@@ -47,6 +47,7 @@ public final class TaskCodec {
   private static final int FINISH = 13;
   private static final int ASSIGN = 14;
   private static final int LIST_READY = 15;
+  private static final int WITHDRAW = 16;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -100,6 +101,9 @@ public final class TaskCodec {
       it.worker().writeTo(out.u8(CLAIM).i64(it.number()));
       write(it.wanted(), out);
       out.i64(it.waitMillis()).flag(it.ownsSession()).flag(it.repeated());
+    } else if (call instanceof Call.Withdraw it) {
+      it.worker().writeTo(out.u8(WITHDRAW).i64(it.number()));
+      out.texts(it.tasks());
     } else if (call instanceof Call.Assign it) {
       out.u8(ASSIGN).i64(it.number()).text(it.id()).text(it.peer().value());
     } else if (call instanceof Call.Progress it) {
@@ -134,6 +138,7 @@ public final class TaskCodec {
       case CLAIM ->
           new Call.Claim(
               number, WorkerId.readFrom(in), readWanted(in), in.i64(), in.flag(), in.flag());
+      case WITHDRAW -> new Call.Withdraw(number, WorkerId.readFrom(in), List.copyOf(in.texts()));
       case ASSIGN -> new Call.Assign(number, in.text(), new PeerId(in.text()));
       case PROGRESS -> new Call.Progress(number, in.text(), in.i64(), in.optionalText());
       case FINISH -> new Call.Finish(number, readResult(in));

@@ -24,6 +24,14 @@ public interface TaskClaims {
   CompletionStage<List<Claimed>> claim(Claim claim);
 
   /**
+   * Asks for waiting tasks for a program that may go away while it waits. Once {@code abandoned}
+   * has completed, the claim takes no task, and its stage soon completes with an empty list.
+   */
+  default CompletionStage<List<Claimed>> claim(Claim claim, CompletionStage<?> abandoned) {
+    return claim(claim);
+  }
+
+  /**
    * Returns the tasks that can be claimed now, highest priority first, and the tasks that a session
    * holds. Each list has at most {@value #MAX_READY} tasks.
    *

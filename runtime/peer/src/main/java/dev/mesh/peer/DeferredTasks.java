@@ -206,6 +206,11 @@ public final class DeferredTasks implements Tasks {
     }
 
     @Override
+    public CompletionStage<List<Claimed>> claim(Claim claim, CompletionStage<?> abandoned) {
+      return whenReady(tasks -> tasks.claims().claim(claim, abandoned));
+    }
+
+    @Override
     public CompletionStage<Ready> ready(Set<String> kinds, Optional<String> session) {
       return whenReady(tasks -> tasks.claims().ready(kinds, session));
     }

@@ -1,6 +1,5 @@
 package dev.mesh.http;
 
-
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;

@@ -2,11 +2,13 @@ package dev.mesh.http;
 
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -33,26 +35,30 @@ final class PageRoutes {
   /** Returns the routes. They ignore the query, to which links and browsers add their own. */
   List<Route> routes() {
     return Stream.of(
-            Route.get("/", Route.atOnce(call -> file("index.html"))),
-            Route.get("/page/{file}", Route.atOnce(call -> part(call.path("file")))))
+            Route.get("/", Route.atOnce(call -> file("index.html", call))),
+            Route.get("/page/{file}", Route.atOnce(call -> part(call.path("file"), call))))
         .map(route -> route.with(Route.Trait.PUBLIC).with(Route.Trait.OWN_PARAMETERS))
         .toList();
   }
 
-  private static Response part(String name) {
+  private static Response part(String name, Call call) {
     if (!FILE.matcher(name).matches()) {
       throw notFound(name);
     }
-    return file(name);
+    return file(name, call);
   }
 
-  private static Response file(String name) {
+  private static Response file(String name, Call call) {
     try (InputStream file = PageRoutes.class.getResourceAsStream("/mesh-page/" + name)) {
       if (file == null) {
         throw notFound(name);
       }
       String type = TYPES.get(name.substring(name.indexOf('.') + 1));
-      return Response.of(200, type, Bytes.wrap(file.readAllBytes()))
+      byte[] content = file.readAllBytes();
+      String etag = "\"%x\"".formatted(Arrays.hashCode(content));
+      boolean isKnown = call.header("If-None-Match").filter(etag::equals).isPresent();
+      return (isKnown ? Response.empty(304) : Response.of(200, type, Bytes.wrap(content)))
+          .withHeader("ETag", etag)
           .withHeader("Content-Security-Policy", POLICY)
           .withHeader("X-Content-Type-Options", "nosniff")
           .withHeader("Cache-Control", "no-store");

@@ -75,9 +75,11 @@ final class WorkRoutes {
   }
 
   private CompletionStage<Response> claim(Claim claim, Call call) {
-    return tasks()
-        .claims()
-        .claim(claim)
+    TaskClaims claims = tasks().claims();
+    // A client that has closed only its half of the connection still gets what is there at once.
+    return (claim.maxWait().isZero()
+            ? claims.claim(claim)
+            : claims.claim(claim, call.exchange().abandoned()))
         .thenApply(tasks -> JsonResponses.ok(TaskJson.writeClaimed(tasks)));
   }
 

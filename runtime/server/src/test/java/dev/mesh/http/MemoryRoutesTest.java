@@ -165,6 +165,24 @@ class MemoryRoutesTest extends RouteTest {
         lines(3, "Last-Event-ID", "1"));
   }
 
+  @Test
+  void changesOnlyAKeyThatExistsWithIfMatchStar() throws Exception {
+    assertEquals(412, ifExists("PUT").statusCode());
+    assertEquals(412, ifExists("DELETE").statusCode());
+    send("PUT", "/v1/memory/ns/k", "old");
+    assertEquals(200, ifExists("PUT").statusCode());
+    assertEquals("new", get("/v1/memory/ns/k").body());
+    assertEquals(200, ifExists("DELETE").statusCode());
+    assertEquals(404, get("/v1/memory/ns/k").statusCode());
+  }
+
+  private HttpResponse<String> ifExists(String method) throws Exception {
+    var body = HttpRequest.BodyPublishers.ofString("new");
+    return http.send(
+        request("/v1/memory/ns/k").header("If-Match", "*").method(method, body).build(),
+        BodyHandlers.ofString());
+  }
+
   private List<String> lines(int count, String... headers) throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(peer.url() + "/v1/memory/ns?watch=true"));
@@ -193,8 +211,11 @@ class MemoryRoutesTest extends RouteTest {
         "PUT | /ns/k               | If-None-Match | \"1\"| If-None-Match must be *",
         "PUT | /ns                 |               |      | the path has no key",
         "GET | /ns/k?consistency=x |               |      | 'x'",
-        "GET | /ns?limit=0         |               |      | limit 0",
-        "GET | /ns?limit=many      |               |      | 'many'",
+        "GET | /ns?limit=0         |               |      | from 1 to 1000",
+        "GET | /ns?limit=many      |               |      | many",
+        "GET | /ns?limit=4294967297 |              |      | 4294967297",
+        "GET | /ns?limit=1&limit=2 |               |      | give only one",
+        "GET | /ns?watch=yes       |               |      | true or false",
         "GET | /ns/%ff             |               |      | percent-encoded UTF-8",
         "GET | /ns?watch=true&since=x |            |      | 'since'",
       })

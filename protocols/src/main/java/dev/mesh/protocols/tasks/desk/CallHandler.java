@@ -97,6 +97,8 @@ final class CallHandler {
       signal(caller, it);
     } else if (call instanceof Call.Claim it) {
       claims.add(caller, it, timeAfter(it.waitMillis()));
+    } else if (call instanceof Call.Withdraw it) {
+      claims.withdraw(caller, it, awards);
     } else if (call instanceof Call.ListReady it) {
       replies.answer(caller, claims.listReady(it));
     } else if (call instanceof Call.Assign it) {

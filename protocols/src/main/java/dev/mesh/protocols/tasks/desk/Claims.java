@@ -87,6 +87,23 @@ final class Claims {
     }
   }
 
+  /** Ends a claim, and lets its tasks wait again. No worker counts as lost for these tasks. */
+  void withdraw(PeerId caller, Call.Withdraw call, Awards awards) {
+    if (waiting.removeIf(it -> it.claim().worker().equals(call.worker()))) {
+      answers.accept(caller, new Answer.Claimed(call.worker().incarnation(), List.of()));
+    }
+    String why = "worker %s left before it got the task".formatted(call.worker().peer());
+    for (String id : call.tasks()) {
+      state
+          .openTask(id)
+          .filter(TaskRecord::isHeld)
+          .flatMap(TaskRecord::award)
+          .filter(award -> award.worker().equals(call.worker()))
+          .ifPresent(award -> awards.giveBack(id, award.token(), false, why));
+    }
+    answers.accept(caller, new Answer.Claimed(call.number(), List.of()));
+  }
+
   /**
    * Returns the wanted tasks that the program already holds. The program may have missed the
    * earlier answer.

@@ -86,6 +86,33 @@ class ClaimsTest {
   }
 
   @Test
+  void aWithdrawnClaimTakesNoTask() {
+    Claim claim = claim(Optional.empty(), 1, 10_000);
+    desk.call(claim);
+    long number = desk.nextCall();
+    desk.call(new Call.Withdraw(number, claim.worker(), List.of()));
+    assertEquals(
+        List.of(
+            new Answer.Claimed(claim.number(), List.of()), new Answer.Claimed(number, List.of())),
+        desk.answers);
+    desk.submit("t");
+    assertEquals(Phase.QUEUED, desk.view("t").phase());
+  }
+
+  @Test
+  void aWithdrawnClaimGivesOnlyItsOwnTasksBack() {
+    desk.submit("mine");
+    desk.submit("other");
+    Claim claim = claim(Optional.empty(), 1, 0);
+    desk.call(claim);
+    desk.call(claim(Optional.empty(), 1, 0));
+    desk.call(new Call.Withdraw(desk.nextCall(), claim.worker(), List.of("mine", "other")));
+    assertEquals(Phase.QUEUED, desk.view("mine").phase());
+    assertEquals(0, desk.view("mine").record().tries().losses());
+    assertEquals(Phase.RUNNING, desk.view("other").phase());
+  }
+
+  @Test
   void oneOfTwoProgramsGetsATaskThatBothClaim() {
     desk.submit("t");
     desk.call(claim(Optional.of("t"), 1, 0));

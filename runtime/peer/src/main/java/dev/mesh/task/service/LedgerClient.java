@@ -48,6 +48,11 @@ final class LedgerClient {
         .map(why -> new TasksException(Code.READ_ONLY, why + "; try another peer, or again later"));
   }
 
+  /** Returns an unused number for a call. */
+  long nextNumber() {
+    return numbers.incrementAndGet();
+  }
+
   /**
    * Sends a call. The answer may be a refusal.
    *
@@ -55,7 +60,7 @@ final class LedgerClient {
    * @param limit the longest wait for the answer; empty for no limit
    */
   CompletionStage<Answer> open(Function<Long, Call> make, Optional<Duration> limit) {
-    TaskCall call = new TaskCall(make.apply(numbers.incrementAndGet()), node::forget);
+    TaskCall call = new TaskCall(make.apply(nextNumber()), node::forget);
     TaskCall opened =
         limit.isPresent() ? calls.open(call, limit.get()) : calls.openWithoutLimit(call);
     node.call(opened);

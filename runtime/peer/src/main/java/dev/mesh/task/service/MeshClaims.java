@@ -51,18 +51,31 @@ final class MeshClaims implements TaskClaims {
 
   @Override
   public CompletionStage<List<Claimed>> claim(Claim claim) {
+    return claimUnless(Optional.empty(), claim);
+  }
+
+  @Override
+  public CompletionStage<List<Claimed>> claim(Claim claim, CompletionStage<?> abandoned) {
+    return claimUnless(Optional.of(abandoned), claim);
+  }
+
+  /**
+   * @param gone completes when the program has gone; empty if that cannot be known
+   */
+  private CompletionStage<List<Claimed>> claimUnless(
+      Optional<CompletionStage<?>> gone, Claim claim) {
     Optional<TasksException> refusal = ledger.refusal();
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
     }
     return claim
         .session()
-        .map(id -> sessions.renew(id).thenCompose(renewed -> claimUnder(id, claim)))
+        .map(id -> sessions.renew(id).thenCompose(renewed -> claimUnder(id, claim, gone)))
         .orElseGet(
             () ->
                 sessions
                     .keep("worker " + claim.worker(), claim.lease())
-                    .thenCompose(kept -> claimUnder(kept, claim)))
+                    .thenCompose(kept -> claimUnder(kept, claim, gone)))
         .exceptionallyCompose(MeshClaims::translate);
   }
 
@@ -70,8 +83,9 @@ final class MeshClaims implements TaskClaims {
    * Keeps a new session alive while the claim waits. If the claim gets tasks, the claiming program
    * takes over the session; otherwise the session is closed.
    */
-  private CompletionStage<List<Claimed>> claimUnder(KeptSession session, Claim claim) {
-    return claimUnder(session.id(), claim)
+  private CompletionStage<List<Claimed>> claimUnder(
+      KeptSession session, Claim claim, Optional<CompletionStage<?>> gone) {
+    return claimUnder(session.id(), claim, gone)
         .whenComplete(
             (tasks, failure) -> {
               if (failure == null && !tasks.isEmpty()) {
@@ -86,28 +100,51 @@ final class MeshClaims implements TaskClaims {
    * Claims tasks, and then renews the session. Returns no tasks if the session has ended during the
    * wait.
    */
-  private CompletionStage<List<Claimed>> claimUnder(String session, Claim claim) {
+  private CompletionStage<List<Claimed>> claimUnder(
+      String session, Claim claim, Optional<CompletionStage<?>> gone) {
     Call.Wanted wanted =
         new Call.Wanted(claim.kinds(), claim.capabilities(), claim.task(), claim.max());
-    PeerId name = new PeerId(claim.worker());
-    return ledger
-        .call(
-            number ->
-                new Call.Claim(
-                    number,
-                    new WorkerId(name, number, Optional.of(session)),
-                    wanted,
-                    claim.maxWait().toMillis(),
-                    claim.session().isEmpty(),
-                    false),
-            claim.maxWait())
+    WorkerId worker =
+        new WorkerId(new PeerId(claim.worker()), ledger.nextNumber(), Optional.of(session));
+    Call call =
+        new Call.Claim(
+            worker.incarnation(),
+            worker,
+            wanted,
+            claim.maxWait().toMillis(),
+            claim.session().isEmpty(),
+            false);
+    CompletableFuture<Answer> answered =
+        ledger.call(number -> call, claim.maxWait()).toCompletableFuture();
+    Runnable stopWaiting =
+        () -> {
+          if (!answered.isDone()) {
+            withdraw(worker, List.of());
+          }
+        };
+    gone.ifPresent(it -> it.thenRun(stopWaiting));
+    return answered
         .thenApply(
             answer -> ((Answer.Claimed) answer).tasks().stream().map(MeshClaims::task).toList())
         .thenCompose(
             tasks ->
                 sessions
                     .renew(session)
-                    .handle((renewed, failure) -> hasEnded(failure) ? List.of() : tasks));
+                    .<List<Claimed>>handle(
+                        (renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
+        .thenCompose(
+            tasks ->
+                !tasks.isEmpty() && gone.filter(it -> it.toCompletableFuture().isDone()).isPresent()
+                    ? withdraw(worker, tasks)
+                    : CompletableFuture.completedStage(tasks));
+  }
+
+  /** Ends a claim, and gives its tasks back. Returns the empty list. */
+  private CompletionStage<List<Claimed>> withdraw(WorkerId worker, List<Claimed> tasks) {
+    List<String> ids = tasks.stream().map(Claimed::id).toList();
+    return ledger
+        .call(number -> new Call.Withdraw(number, worker, ids), Duration.ZERO)
+        .thenApply(answer -> List.of());
   }
 
   private static boolean hasEnded(Throwable failure) {

@@ -28,6 +28,9 @@ public final class AccessControl {
 
   private static final String BEARER = "Bearer ";
 
+  private static final String REVOKED =
+      "the token was revoked while this request was open; ask for one from 'mesh token add'";
+
   private static final long RECHECK_MILLIS = 1_000;
 
   private final String ownHost;
@@ -75,11 +78,14 @@ public final class AccessControl {
   }
 
   private void endIfRevoked(Exchange request, String token) {
+    request.checkBeforeEachPiece(
+        () ->
+            tokens.orElseThrow().isListed(token)
+                ? Optional.empty()
+                : Optional.of(unauthorized(REVOKED)));
     Runnable check =
         () ->
-            owner(
-                    token,
-                    "the token was revoked while this request was open; ask for one from 'mesh token add'")
+            owner(token, REVOKED)
                 .exceptionally(
                     refusal -> {
                       request.fail(refusal);

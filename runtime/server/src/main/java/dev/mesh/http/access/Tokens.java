@@ -154,6 +154,11 @@ public final class Tokens {
         : nextRead().thenApply(copy -> copy.find(hash));
   }
 
+  /** Returns whether the cached copy has a token. */
+  boolean isListed(String token) {
+    return latest.flatMap(copy -> copy.find(hash(token))).isPresent();
+  }
+
   /**
    * Returns the result of the next read of the tokens, which begins after this call. Reads run one
    * after the other.

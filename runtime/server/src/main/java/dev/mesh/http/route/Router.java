@@ -2,6 +2,7 @@ package dev.mesh.http.route;
 
 import dev.mesh.http.access.AccessControl;
 import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -81,13 +82,27 @@ public final class Router {
 
   /** Answers a request. A refusal is thrown, or fails the stage. */
   public CompletionStage<Response> answer(Exchange exchange) {
-    Target target = Target.parse(exchange.target());
-    Optional<Entry> entry = find(exchange.method(), target);
-    if (entry.isEmpty()) {
-      return access.identify(exchange).thenApply(caller -> refuse(exchange.method(), target));
+    return answer(exchange, Target.parse(exchange.target()));
+  }
+
+  private CompletionStage<Response> answer(Exchange exchange, Target target) {
+    String method = exchange.method();
+    Optional<Entry> entry = find(method, target);
+    if (entry.isPresent()) {
+      return identify(entry.get().route(), exchange)
+          .thenCompose(caller -> answer(entry.get(), target, exchange, caller));
     }
-    return identify(entry.get().route(), exchange)
-        .thenCompose(caller -> answer(entry.get(), target, exchange, caller));
+    Target resolved = target.withoutDots();
+    if (!resolved.equals(target)) {
+      return answer(exchange, resolved);
+    }
+    return access
+        .identify(exchange)
+        .thenAccept(
+            caller ->
+                caller.checkRole(
+                    method.equals("GET") || method.equals("HEAD") ? Role.READ : Role.WORK))
+        .thenApply(allowed -> refuse(method, target));
   }
 
   /** Answers a GET of {@code path} for the caller of another call. */

@@ -29,6 +29,19 @@ public record Target(List<String> segments, Map<String, List<String>> query) {
     return new Target(segments, mark < 0 ? Map.of() : query(sent.substring(mark + 1)));
   }
 
+  /** Resolves {@code .} and {@code ..} as in a file system. */
+  Target withoutDots() {
+    List<String> resolved = new ArrayList<>();
+    for (String segment : segments) {
+      if (segment.equals("..") && !resolved.isEmpty()) {
+        resolved.remove(resolved.size() - 1);
+      } else if (!segment.equals(".") && !segment.equals("..")) {
+        resolved.add(segment);
+      }
+    }
+    return new Target(resolved, query);
+  }
+
   /** Removes the scheme and the host, which a proxy may send. */
   private static String withoutOrigin(String path) {
     if (path.startsWith("/")) {

@@ -95,7 +95,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   void interrupt(Problem problem) {
     closeWhenIdle();
     if (exchange != null) {
-      exchange.fail(problem);
+      exchange.interrupt(problem);
     }
   }
 

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 
 /**
@@ -56,6 +57,8 @@ public final class Exchange {
   private final Reservation memory;
   private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  private volatile Supplier<Optional<Problem>> objection = Optional::empty;
 
   private BodyReader reader; // null while the body is not wanted
   private StreamedBody stream; // null unless the response is streamed
@@ -152,6 +155,26 @@ public final class Exchange {
             abandoned.complete(null);
           }
         });
+  }
+
+  /** Sets a check that runs before each piece of a streamed response; a problem ends the stream. */
+  public void checkBeforeEachPiece(Supplier<Optional<Problem>> check) {
+    objection = check;
+  }
+
+  Optional<Problem> objection() {
+    return objection.get();
+  }
+
+  /**
+   * Ends the exchange because the server stops. A stream just breaks off, so that it is resumed.
+   */
+  void interrupt(Problem problem) {
+    if (stream == null) {
+      fail(problem);
+    } else if (!isSent) {
+      connection.close();
+    }
   }
 
   void begin(Optional<Problem> refusal) {

@@ -158,7 +158,7 @@ public final class Listener {
     if (!isStopping.getAndSet(true) && !loops.isShuttingDown()) {
       after(REQUEST_GRACE, () -> forEach(connection -> connection.interrupt(interruption)));
       after(RESPONSE_GRACE, this::shutDown);
-      socket.close().addListener(closed -> closeIdle());
+      socket.eventLoop().execute(() -> socket.close().addListener(closed -> closeIdle()));
     }
     return ended;
   }

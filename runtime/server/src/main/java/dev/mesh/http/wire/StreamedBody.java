@@ -61,7 +61,10 @@ final class StreamedBody implements Outlet {
 
   @Override
   public void write(byte[] piece) {
-    if (!gather(piece)) {
+    Optional<Problem> objection = exchange.objection();
+    if (objection.isPresent()) {
+      fail(objection.get());
+    } else if (!gather(piece)) {
       fail(Reservation.exhausted());
     }
   }
