@@ -1,5 +1,6 @@
 package dev.mesh.groups.link;
 
+import java.util.concurrent.RejectedExecutionException;
 import com.typesafe.config.Config;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshId;
@@ -16,6 +17,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -164,6 +167,10 @@ public final class LinkTransport implements AutoCloseable {
 
   /** The connections that other peers have opened. */
   private final Set<Channel> accepted = new HashSet<>();
+
+  /** Has at most one thread for each link that is connecting. Idle threads end by themselves. */
+  private final Executor lookups =
+      Executors.newCachedThreadPool(new DefaultThreadFactory("mesh-link-lookup", true));
 
   private boolean flushScheduled;
 
@@ -304,17 +311,35 @@ public final class LinkTransport implements AutoCloseable {
     }
   }
 
+  /** Looks up the names on another thread, because a slow name server would stop Raft. */
   private void openConnection(Link link, String address, int port) {
-    Bootstrap client = client(link, address, port);
-    settings.local().sourceHost().ifPresent(source -> client.localAddress(source, 0));
-    ChannelFuture connecting = client.connect(address, port);
+    lookups.execute(
+        () -> {
+          InetSocketAddress remote = new InetSocketAddress(address, port);
+          Optional<InetSocketAddress> source =
+              settings.local().sourceHost().map(name -> new InetSocketAddress(name, 0));
+          try {
+            loop.execute(() -> dial(link, remote, source));
+          } catch (RejectedExecutionException e) {
+            LOG.debug("The peer has stopped during the look-up of {}", address);
+          }
+        });
+  }
+
+  private void dial(Link link, InetSocketAddress remote, Optional<InetSocketAddress> source) {
+    if (!server.isOpen()) {
+      return;
+    }
+    Bootstrap client = client(link, remote.getHostString(), remote.getPort()).disableResolver();
+    source.ifPresent(client::localAddress);
+    ChannelFuture connecting = client.connect(remote);
     connecting.addListener(
         done -> {
           if (done.isSuccess()) {
             link.onConnected(connecting.channel());
             connecting.channel().closeFuture().addListener(closed -> link.onDisconnected());
           } else {
-            LOG.debug("No stream to {} at {}:{}", link.peer(), address, port, done.cause());
+            LOG.debug("No stream to {} at {}", link.peer(), remote, done.cause());
             link.onDisconnected();
           }
         });
