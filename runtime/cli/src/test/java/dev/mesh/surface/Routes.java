@@ -84,7 +84,10 @@ final class Routes {
   }
 
   private void workOnTasks() {
-    submit("{'id':'w1','kind':'outside','payloadBase64':'/w==','traceparent':'" + SPAN + "'}");
+    submit(
+        "{'id':'w1','kind':'outside','payloadBase64':'/w==','tracestate':'a=1','traceparent':'"
+            + SPAN
+            + "'}");
     submit("{'id':'w2','kind':'other','payload':'a','retries':0}");
     String claim = "{'worker':'w','kinds':['outside'],'capabilities':['gpu'],'max':1,'wait':'60s',";
     JsonNode first = both("POST /v1/work", claim + "'lease':'60s'}").get(0);

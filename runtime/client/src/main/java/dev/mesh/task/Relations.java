@@ -1,5 +1,6 @@
 package dev.mesh.task;
 
+import dev.mesh.protocols.tasks.ledger.Trace;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,8 @@ import java.util.Optional;
  *     is none
  * @param group the name of the task's group; empty if it has none
  * @param notifyUrl the URL that the mesh calls when the task has ended; empty if there is none
- * @param traceparent the submitter's span, see {@link Task#traceparent}
+ * @param traceparent the submitter's span, see {@link Task#traceparent(String)}
+ * @param tracestate the vendors' data that goes with {@code traceparent}; at most 2,048 characters
  */
 public record Relations(
     List<String> after,
@@ -22,7 +24,8 @@ public record Relations(
     Optional<Task.Limit> limit,
     Optional<String> group,
     Optional<URI> notifyUrl,
-    Optional<String> traceparent) {
+    Optional<String> traceparent,
+    Optional<String> tracestate) {
   static final Relations NONE =
       new Relations(
           List.of(), false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
@@ -48,6 +51,30 @@ public record Relations(
           "the traceparent '%s' is not in the form of W3C Trace Context; write 00-TRACE-SPAN-FLAGS with 32, 16 and 2 hexadecimal digits"
               .formatted(Task.brief(traceparent.get())));
     }
+    tracestate.ifPresent(state -> checkTracestate(state, traceparent.isPresent()));
+  }
+
+  /** Creates relations without a {@code tracestate}. */
+  public Relations(
+      List<String> after,
+      boolean anyEnd,
+      Optional<Task.Limit> limit,
+      Optional<String> group,
+      Optional<URI> notifyUrl,
+      Optional<String> traceparent) {
+    this(after, anyEnd, limit, group, notifyUrl, traceparent, Optional.empty());
+  }
+
+  private static void checkTracestate(String state, boolean hasParent) {
+    if (!hasParent) {
+      throw new InvalidTaskException(
+          "the tracestate '%s' has no traceparent; give both or neither"
+              .formatted(Task.brief(state)));
+    } else if (!Trace.fitState(state).equals(state)) {
+      throw new InvalidTaskException(
+          "the tracestate '%s' is not in the form of W3C Trace Context; write key=value,key=value with up to %d characters"
+              .formatted(Task.brief(state), Trace.MAX_STATE_CHARS));
+    }
   }
 
   private static void checkUrl(URI url) {
@@ -61,22 +88,24 @@ public record Relations(
   }
 
   Relations withAfter(List<String> ids, boolean isAnyEnd) {
-    return new Relations(ids, isAnyEnd, limit, group, notifyUrl, traceparent);
+    return new Relations(ids, isAnyEnd, limit, group, notifyUrl, traceparent, tracestate);
   }
 
   Relations withLimit(Task.Limit value) {
-    return new Relations(after, anyEnd, Optional.of(value), group, notifyUrl, traceparent);
+    return new Relations(
+        after, anyEnd, Optional.of(value), group, notifyUrl, traceparent, tracestate);
   }
 
   Relations withGroup(String value) {
-    return new Relations(after, anyEnd, limit, Optional.of(value), notifyUrl, traceparent);
+    return new Relations(
+        after, anyEnd, limit, Optional.of(value), notifyUrl, traceparent, tracestate);
   }
 
   Relations withNotifyUrl(URI value) {
-    return new Relations(after, anyEnd, limit, group, Optional.of(value), traceparent);
+    return new Relations(after, anyEnd, limit, group, Optional.of(value), traceparent, tracestate);
   }
 
-  Relations withTraceparent(String value) {
-    return new Relations(after, anyEnd, limit, group, notifyUrl, Optional.of(value));
+  Relations withTrace(String parent, Optional<String> state) {
+    return new Relations(after, anyEnd, limit, group, notifyUrl, Optional.of(parent), state);
   }
 }

@@ -390,7 +390,13 @@ public record Task(
    * OpenTelemetry's current span at the submission.
    */
   public Task traceparent(String value) {
-    return relations(relations.withTraceparent(value));
+    return relations(relations.withTrace(value, Optional.empty()));
+  }
+
+  /** Sets the parent of the task's spans with its W3C {@code tracestate}, which may be empty. */
+  public Task traceparent(String value, String tracestate) {
+    return relations(
+        relations.withTrace(value, Optional.of(tracestate).filter(it -> !it.isEmpty())));
   }
 
   public static boolean isTraceparent(String text) {

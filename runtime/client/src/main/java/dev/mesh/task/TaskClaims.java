@@ -141,6 +141,7 @@ public interface TaskClaims {
    * @param attempt the number of this attempt, from 1
    * @param token the fencing token, which the other calls need
    * @param traceparent the submitter's span, so that the program can continue the trace
+   * @param tracestate the vendors' data that goes with {@code traceparent}
    */
   record Claimed(
       String id,
@@ -149,5 +150,18 @@ public interface TaskClaims {
       int attempt,
       long token,
       Optional<Instant> deadline,
-      Optional<String> traceparent) {}
+      Optional<String> traceparent,
+      Optional<String> tracestate) {
+    /** Creates a task without a {@code tracestate}. */
+    public Claimed(
+        String id,
+        String kind,
+        Bytes payload,
+        int attempt,
+        long token,
+        Optional<Instant> deadline,
+        Optional<String> traceparent) {
+      this(id, kind, payload, attempt, token, deadline, traceparent, Optional.empty());
+    }
+  }
 }

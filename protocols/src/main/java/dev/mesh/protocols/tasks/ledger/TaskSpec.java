@@ -35,19 +35,22 @@ public record TaskSpec(
   private static final int GROUP = 4;
 
   private static final int TRACE = 8;
-  private static final int KNOWN_FLAGS = PREDECESSORS | LIMIT | GROUP | TRACE;
+  private static final int TRACE_STATE = 16;
+  private static final int KNOWN_FLAGS = PREDECESSORS | LIMIT | GROUP | TRACE | TRACE_STATE;
 
   /**
    * Returns the binary form. The task's trace is appended to the spec and marked in the spec's
    * flags, so a task without a trace needs no extra byte.
    */
   Bytes toBytes(Optional<Trace> trace) {
+    Optional<String> tracestate = trace.flatMap(Trace::tracestate);
     BinaryWriter out = new BinaryWriter(FIXED_BYTES + requirement.length());
     out.u8(
         (after.isEmpty() ? 0 : PREDECESSORS)
             | (limit.isPresent() ? LIMIT : 0)
             | (group.isPresent() ? GROUP : 0)
-            | (trace.isPresent() ? TRACE : 0));
+            | (trace.isPresent() ? TRACE : 0)
+            | (tracestate.isPresent() ? TRACE_STATE : 0));
     out.u8(priority).u8(retries).i64(notBefore).i64(deadline).bytes(requirement);
     if (!after.isEmpty()) {
       after.writeTo(out);
@@ -55,6 +58,7 @@ public record TaskSpec(
     limit.ifPresent(it -> it.writeTo(out));
     group.ifPresent(out::text);
     trace.ifPresent(it -> out.text(it.traceparent()).i64(it.submittedAtMillis()));
+    tracestate.ifPresent(out::text);
     return out.done();
   }
 
@@ -74,7 +78,15 @@ public record TaskSpec(
     }
     BinaryReader in = new BinaryReader(spec);
     readFrom(in);
-    return Optional.of(new Trace(in.text(), in.i64()));
+    return Optional.of(readTrace(in, spec.at(0)));
+  }
+
+  private static Trace readTrace(BinaryReader in, int flags) {
+    String traceparent = in.text();
+    long submittedAtMillis = in.i64();
+    Optional<String> tracestate =
+        (flags & TRACE_STATE) == 0 ? Optional.empty() : Optional.of(in.text());
+    return new Trace(traceparent, tracestate, submittedAtMillis);
   }
 
   /**
@@ -86,8 +98,7 @@ public record TaskSpec(
     BinaryReader in = new BinaryReader(spec);
     Requirement.fromBytes(readFrom(in).requirement());
     if ((spec.at(0) & TRACE) != 0) {
-      in.bytes();
-      in.i64();
+      readTrace(in, spec.at(0));
     }
     in.end();
   }

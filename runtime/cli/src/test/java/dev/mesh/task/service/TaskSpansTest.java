@@ -7,6 +7,9 @@ import dev.mesh.node.TestNode;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
 import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanContext;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.sdk.testing.junit5.OpenTelemetryExtension;
 import io.opentelemetry.sdk.trace.data.SpanData;
@@ -37,8 +40,20 @@ class TaskSpansTest {
                 : CompletableFuture.completedStage(receipt);
           });
       Task task = Task.of("order").retries(1);
+      Span caller =
+          Span.wrap(
+              SpanContext.createFromRemoteParent(
+                  "1".repeat(32),
+                  "2".repeat(16),
+                  TraceFlags.getSampled(),
+                  TraceState.builder().put("shop", "7").build()));
       Span request =
-          TELEMETRY.getOpenTelemetry().getTracer("shop").spanBuilder("request").startSpan();
+          TELEMETRY
+              .getOpenTelemetry()
+              .getTracer("shop")
+              .spanBuilder("request")
+              .setParent(Context.root().with(caller))
+              .startSpan();
       Context.root()
           .with(request)
           .wrap(() -> tasks.submit(task))
@@ -52,6 +67,9 @@ class TaskSpansTest {
           "the trace does not make it another task");
     }
 
+    TELEMETRY
+        .getSpans()
+        .forEach(it -> assertEquals("7", it.getSpanContext().getTraceState().get("shop")));
     Map<String, String> names =
         TELEMETRY.getSpans().stream()
             .collect(Collectors.toMap(SpanData::getSpanId, SpanData::getName));

@@ -1,6 +1,5 @@
 package dev.mesh.groups.link;
 
-import java.util.concurrent.RejectedExecutionException;
 import com.typesafe.config.Config;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshId;
@@ -30,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;

@@ -9,26 +9,32 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TypedHandler;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.NotifySettings;
+import dev.mesh.task.service.TraceHeaders;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Notifies a URL that a task has ended: posts {@code {"id", "kind", "status"}}. The header {@value
  * #SIGNATURE} has the HMAC-SHA256 of the body in hexadecimal, with the configured secret as its
- * key. Any status outside 200 to 299 is a failure, after which the mesh tries again.
+ * key. Any status outside 200 to 299 is a failure, after which the mesh tries again. So is an
+ * answer that does not end in time.
  */
 public final class NotifyKind implements TypedHandler<Notification> {
   static final String SIGNATURE = "Mesh-Signature";
@@ -38,16 +44,22 @@ public final class NotifyKind implements TypedHandler<Notification> {
 
   private final Tasks tasks;
   private final NotifySettings settings;
+  private final Duration timeout;
   private final HttpClient http;
 
   public NotifyKind(Tasks tasks, NotifySettings settings) {
+    this(tasks, settings, TIMEOUT);
+  }
+
+  NotifyKind(Tasks tasks, NotifySettings settings, Duration timeout) {
+    this.timeout = timeout;
     this.tasks = tasks;
     this.settings = settings;
     // By default the JDK asks for an upgrade to HTTP/2, and some servers then drop the body.
     this.http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(TIMEOUT)
+            .connectTimeout(timeout)
             .build();
   }
 
@@ -60,15 +72,33 @@ public final class NotifyKind implements TypedHandler<Notification> {
     }
     // A step stores the body, because the mesh may drop the ended task before the URL answers.
     byte[] body = input.task().step("body", () -> body(call.task()));
-    HttpRequest request =
-        HttpRequest.newBuilder(call.url())
-            .timeout(TIMEOUT)
+    return post(call.url(), body);
+  }
+
+  /** Posts a signed body, and returns the status of the answer. */
+  CompletionStage<Integer> post(URI url, byte[] body) throws GeneralSecurityException {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(url)
             .header("Content-Type", "application/json")
             .header(SIGNATURE, sign(body))
-            .POST(BodyPublishers.ofByteArray(body))
-            .build();
-    return http.sendAsync(request, BodyHandlers.discarding())
-        .thenApply(response -> checkedStatus(call.url(), response));
+            .POST(BodyPublishers.ofByteArray(body));
+    TraceHeaders.current().forEach(request::header);
+    CompletableFuture<HttpResponse<Void>> call =
+        http.sendAsync(request.build(), BodyHandlers.discarding());
+    // A request's own time-out ends with the headers of the answer.
+    return call.thenApply(response -> checkedStatus(url, response))
+        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            failure -> {
+              call.cancel(true); // closes the connection
+              return CompletableFuture.failedStage(
+                  failure instanceof TimeoutException ? late(url) : failure);
+            });
+  }
+
+  private HttpTimeoutException late(URI url) {
+    return new HttpTimeoutException(
+        "%s gave no whole answer in %d s".formatted(url, timeout.toSeconds()));
   }
 
   private byte[] body(String id) throws Exception {

@@ -171,6 +171,7 @@ final class MeshClaims implements TaskClaims {
 
   private static Claimed task(AwardedTask award) {
     TaskSpec spec = award.content().readSpec();
+    Optional<Trace> trace = award.content().readTrace();
     return new Claimed(
         award.id(),
         Requirement.kindOf(spec.requirement()),
@@ -180,7 +181,8 @@ final class MeshClaims implements TaskClaims {
         spec.deadline() == Long.MAX_VALUE
             ? Optional.empty()
             : Optional.of(Instant.ofEpochMilli(spec.deadline())),
-        award.content().readTrace().map(Trace::traceparent));
+        trace.map(Trace::traceparent),
+        trace.flatMap(Trace::tracestate));
   }
 
   @Override

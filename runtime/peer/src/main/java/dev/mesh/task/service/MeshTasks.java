@@ -95,7 +95,7 @@ public final class MeshTasks implements Tasks {
    * empty if there is no such URL.
    */
   private static Optional<Task> notification(Task task) {
-    return task.relations().notifyUrl().map(url -> new Notification(task.id(), url).toTask());
+    return task.relations().notifyUrl().map(url -> Notification.after(task, url));
   }
 
   private static TaskResult result(TaskView task) {

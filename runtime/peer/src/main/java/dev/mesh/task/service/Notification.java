@@ -12,8 +12,18 @@ public record Notification(String task, URI url) {
   /** The kind of these tasks. */
   public static final String KIND = "notify";
 
-  /** Returns the notification task, which waits in the ledger until the other task has ended. */
-  Task toTask() {
+  /**
+   * Returns the notification task, which waits in the ledger until {@code other} has ended. Both
+   * tasks belong to the same trace.
+   */
+  static Task after(Task other, URI url) {
+    Task task = new Notification(other.id(), url).toTask();
+    return TraceHeaders.traceOf(other)
+        .map(trace -> task.traceparent(trace.traceparent(), trace.tracestate().orElse("")))
+        .orElse(task);
+  }
+
+  private Task toTask() {
     return Task.of(KIND, this)
         .id(task + Task.NOTIFY_SUFFIX)
         .afterAny(task)

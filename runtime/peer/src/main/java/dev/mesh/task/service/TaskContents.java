@@ -6,12 +6,10 @@ import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.TreeSet;
 
 /** Converts the tasks of applications to the form that the ledger keeps. */
@@ -40,12 +38,7 @@ final class TaskContents {
             new Predecessors(relations.after(), relations.anyEnd()),
             relations.limit().map(TaskContents::limit),
             relations.group());
-    Optional<Trace> trace =
-        relations
-            .traceparent()
-            .or(TaskSpans::currentTraceparent)
-            .map(parent -> new Trace(parent, System.currentTimeMillis()));
-    return TaskContent.of(spec, task.payload(), trace);
+    return TaskContent.of(spec, task.payload(), TraceHeaders.traceOf(task));
   }
 
   private static Limit limit(Task.Limit limit) {

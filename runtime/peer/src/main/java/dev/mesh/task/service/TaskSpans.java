@@ -7,11 +7,8 @@ import dev.mesh.protocols.tasks.ledger.Trace;
 import io.opentelemetry.api.GlobalOpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
-import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
-import io.opentelemetry.api.trace.TraceFlags;
-import io.opentelemetry.api.trace.TraceState;
 import io.opentelemetry.context.Context;
 import java.util.Locale;
 import java.util.Optional;
@@ -25,15 +22,6 @@ import java.util.concurrent.TimeUnit;
  */
 record TaskSpans(Optional<Span> attempt) {
   static final TaskSpans NONE = new TaskSpans(Optional.empty());
-
-  static Optional<String> currentTraceparent() {
-    return Optional.of(Span.current().getSpanContext())
-        .filter(SpanContext::isValid)
-        .map(
-            it ->
-                String.join(
-                    "-", "00", it.getTraceId(), it.getSpanId(), it.getTraceFlags().asHex()));
-  }
 
   /**
    * Records a span for the time that the task has waited, and starts the attempt's span. For the
@@ -60,11 +48,7 @@ record TaskSpans(Optional<Span> attempt) {
   }
 
   private static SpanBuilder child(String verb, Execution.Run run, Trace trace) {
-    String[] parts = trace.traceparent().split("-", -1);
-    SpanContext submitter =
-        SpanContext.createFromRemoteParent(
-            parts[1], parts[2], TraceFlags.fromHex(parts[3], 0), TraceState.getDefault());
-    return child(verb + " " + run.kind(), Span.wrap(submitter))
+    return child(verb + " " + run.kind(), TraceHeaders.submitter(trace))
         .setAttribute("mesh.task.id", run.award().id())
         .setAttribute("mesh.task.attempt", run.award().attempt());
   }

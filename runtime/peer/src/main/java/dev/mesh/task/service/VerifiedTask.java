@@ -46,7 +46,8 @@ public record VerifiedTask(Terms terms, Bytes payload) {
             Optional.empty(),
             all.group(),
             all.notifyUrl(),
-            all.traceparent()),
+            all.traceparent(),
+            all.tracestate()),
         RETRIES);
   }
 

@@ -254,6 +254,8 @@ class MeshTasksTest {
   @Test
   void callsTheUrlOfAnEndedTaskUntilItAnswers() throws Exception {
     BlockingQueue<String> calls = new LinkedBlockingQueue<>();
+    BlockingQueue<String> traces = new LinkedBlockingQueue<>();
+    String span = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
@@ -261,19 +263,24 @@ class MeshTasksTest {
         call -> {
           String body = new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
           calls.add(body + " " + call.getRequestHeaders().getFirst("Mesh-Signature"));
+          traces.add(
+              call.getRequestHeaders().getFirst("traceparent")
+                  + " "
+                  + call.getRequestHeaders().getFirst("tracestate"));
           call.sendResponseHeaders(calls.size() == 1 ? 503 : 204, -1);
           call.close();
         });
     server.start();
     try {
       URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/ended");
-      get(tasks.enqueue(Task.of("fail").id("told").notifyUrl(url)));
+      get(tasks.enqueue(Task.of("fail").id("told").notifyUrl(url).traceparent(span, "a=1,b=2")));
       TaskView told = get(tasks.await("told:notify", Duration.ofSeconds(30)));
       assertEquals(TaskStatus.COMPLETED, told.status(), told.toString());
       String expected =
           "{\"id\":\"told\",\"kind\":\"fail\",\"status\":\"failed\"}"
               + " 206b16961fb53b79340cfe4107f57795eebd0cb504870a6763f2bd11c33d89a3";
       assertEquals(List.of(expected, expected), List.copyOf(calls));
+      assertEquals(span + " a=1,b=2", traces.peek());
     } finally {
       server.stop(0);
     }

@@ -9,6 +9,7 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskView;
@@ -18,6 +19,7 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -43,7 +45,8 @@ public final class TaskJson {
           "group",
           "agree",
           "notify",
-          "traceparent");
+          "traceparent",
+          "tracestate");
   private static final Set<String> LIMIT_FIELDS = Set.of("key", "max", "per");
 
   private TaskJson() {}
@@ -99,8 +102,29 @@ public final class TaskJson {
     task = JsonFields.time(root, "deadline").map(task::deadline).orElse(task);
     task = JsonFields.text(root, "group").map(task::group).orElse(task);
     task = JsonFields.text(root, "notify").map(TaskJson::url).map(task::notifyUrl).orElse(task);
-    task = JsonFields.text(root, "traceparent").map(task::traceparent).orElse(task);
-    return agree(root.path("agree"), limit(root, after(root, task)));
+    return agree(root.path("agree"), limit(root, after(root, trace(root, task))));
+  }
+
+  private static Task trace(ObjectNode root, Task task) {
+    Optional<String> parent = JsonFields.text(root, "traceparent");
+    String state = JsonFields.text(root, "tracestate").orElse("");
+    if (parent.isEmpty() && !state.isEmpty()) {
+      throw Problem.invalid("'tracestate' has no 'traceparent'; send both or neither");
+    }
+    return parent.map(it -> task.traceparent(it, state)).orElse(task);
+  }
+
+  /**
+   * Copies a request's trace headers to a task, unless the task names its own trace. Ignores an
+   * invalid header, as W3C Trace Context requires.
+   *
+   * @param tracestate the values of all such headers, joined by commas
+   */
+  public static Task traced(Task task, Optional<String> traceparent, Optional<String> tracestate) {
+    return traceparent
+        .filter(it -> task.relations().traceparent().isEmpty() && Task.isTraceparent(it))
+        .map(it -> task.traceparent(it, tracestate.map(Trace::fitState).orElse("")))
+        .orElse(task);
   }
 
   private static Task agree(JsonNode rule, Task task) {
@@ -202,6 +226,7 @@ public final class TaskJson {
       one.put("attempt", task.attempt()).put("token", task.token());
       task.deadline().ifPresent(time -> one.put("deadline", time.toString()));
       task.traceparent().ifPresent(span -> one.put("traceparent", span));
+      task.tracestate().ifPresent(state -> one.put("tracestate", state));
     }
     return json;
   }

@@ -1,0 +1,60 @@
+package dev.mesh.http.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.mesh.http.api.Problem;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Relations;
+import dev.mesh.task.Task;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class TaskTraceTest {
+  private static final String PARENT = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
+
+  @Test
+  void aTaskKeepsItsOwnTrace() {
+    Task task = parse("'traceparent':'" + PARENT + "','tracestate':'own=1'");
+    assertEquals(Optional.of("own=1"), traced(task, PARENT, "header=2"));
+  }
+
+  @Test
+  void takesWhatIsValidFromTheHeaders() {
+    Task task = Task.of("echo");
+    assertEquals(Optional.of("a=1, t@b=x y,"), traced(task, PARENT, "a=1, t@b=x y,"));
+    assertEquals(Optional.empty(), traced(task, PARENT, "a=1,no value"));
+    assertEquals(Optional.empty(), traced(task, "malformed", "a=1"));
+    String member = ",k=" + "v".repeat(250);
+    assertEquals(
+        Optional.of("a=1" + member.repeat(8)), traced(task, PARENT, "a=1" + member.repeat(9)));
+  }
+
+  @Test
+  void refusesAWrongField() {
+    assertThrows(Problem.class, () -> parse("'tracestate':'a=1'"));
+    assertThrows(
+        InvalidTaskException.class,
+        () -> parse("'traceparent':'" + PARENT + "','tracestate':'a=1\\r\\nHost: b'"));
+  }
+
+  @Test
+  void readsRelationsThatWereStoredWithoutATracestate() {
+    String stored =
+        "{\"after\":[],\"anyEnd\":false,\"limit\":null,\"group\":null,\"notifyUrl\":null,\"traceparent\":\"%s\"}";
+    assertEquals(
+        Task.of("echo").traceparent(PARENT).relations(),
+        JsonValues.read(Bytes.utf8(stored.formatted(PARENT)), Relations.class));
+  }
+
+  private static Task parse(String fields) {
+    return TaskJson.parse(("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8));
+  }
+
+  private static Optional<String> traced(Task task, String parent, String state) {
+    return TaskJson.traced(task, Optional.of(parent), Optional.of(state)).relations().tracestate();
+  }
+}
