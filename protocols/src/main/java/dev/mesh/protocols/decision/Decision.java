@@ -52,6 +52,11 @@ public record Decision(
     return status == Status.OPEN;
   }
 
+  /** Returns whether the decision is open, and this voter may vote and has not done so. */
+  public boolean awaitsVoteOf(String voter) {
+    return isOpen() && motion.voters().contains(voter) && !votes.containsKey(voter);
+  }
+
   /** Returns whether the decision is approved, and has not been passed to its handler yet. */
   public boolean needsDelivery() {
     return status == Status.APPROVED && motion.type().isPresent() && delivery.isEmpty();

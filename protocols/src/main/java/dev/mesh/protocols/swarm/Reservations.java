@@ -35,6 +35,16 @@ public record Reservations(List<Reservation> all) {
     return new Reservations(all.stream().filter(it -> it.untilMillis() > nowMillis).toList());
   }
 
+  /** Returns the reservations of agents that are not in the roster. */
+  public List<Reservation> abandoned(Roster roster) {
+    return all.stream().filter(it -> roster.sessionOf(it.agent()).isEmpty()).toList();
+  }
+
+  /** Drops exactly these reservations. One that was made again in the meantime stays. */
+  public Reservations without(List<Reservation> ended) {
+    return new Reservations(all.stream().filter(it -> !ended.contains(it)).toList());
+  }
+
   /** Returns the existing reservations that clash with any of the wanted reservations. */
   public List<Reservation> clashes(List<Reservation> wanted) {
     return all.stream().filter(held -> wanted.stream().anyMatch(held::clashesWith)).toList();

@@ -25,6 +25,19 @@ class ReservationsTest {
     return new Reservation(agent, path, true, UNTIL);
   }
 
+  @Test
+  void keepsAReservationThatWasMadeAgainAfterItWasFoundAbandoned() {
+    Reservations before =
+        new Reservations(
+            List.of(exclusive("ann", "a"), exclusive("eve", "b"), exclusive("eve", "c")));
+    List<Reservation> abandoned = before.abandoned(Roster.EMPTY.admit("ann", "s"));
+    Reservation again = new Reservation("eve", "b", true, UNTIL + 1);
+
+    assertEquals(
+        List.of(exclusive("ann", "a"), again),
+        before.reserve(List.of(again)).without(abandoned).all());
+  }
+
   @ParameterizedTest
   @CsvSource({
     "src/api/**, src/api/v1/A.java, true",

@@ -3,6 +3,7 @@ package dev.mesh.decision;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.Motion;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -26,7 +27,9 @@ import org.apache.pekko.stream.javadsl.Source;
 public interface Decisions {
   /**
    * A built-in proposal type. If such a proposal is approved, the mesh assigns a waiting task to a
-   * peer. The proposal's body is {@code {"task": ID, "peer": ID}}.
+   * peer. The proposal's body is {@code {"task": ID, "peer": ID}}. With the body {@code
+   * {"task_assignment": ID, "assigned_to": NAME}}, the task goes to the agent of that name, or else
+   * to the peer.
    */
   String TASK_ASSIGNMENT = "task_assignment";
 
@@ -48,6 +51,18 @@ public interface Decisions {
 
   /** Returns the decisions that the mesh keeps, newest first. Needs a majority. */
   CompletionStage<List<Decision>> list();
+
+  /** Returns the open decisions that wait for a voter's vote, the earliest deadline first. */
+  default CompletionStage<List<Decision>> awaitingVoteOf(String voter) {
+    Proposal.checkName("voter", voter);
+    return list()
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(it -> it.awaitsVoteOf(voter))
+                    .sorted(Comparator.comparingLong(it -> it.motion().deadlineMillis()))
+                    .toList());
+  }
 
   /**
    * Streams all decisions that the mesh keeps, and then each decision that is new or has changed. A

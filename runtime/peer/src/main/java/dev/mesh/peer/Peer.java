@@ -100,7 +100,8 @@ public final class Peer implements Extension {
                 gossip,
                 settings.protocols().gossipInterval(),
                 store,
-                pbft));
+                pbft,
+                new SwarmAwards(memory, locks)));
     this.guardian =
         system.systemActorOf(
             PeerGuardian.create(

@@ -61,7 +61,8 @@ public final class DecisionService implements Decisions {
       MeshGossip gossip,
       Duration gossipInterval,
       Store store,
-      Optional<PbftService> pbft) {}
+      Optional<PbftService> pbft,
+      AgentAwards agents) {}
 
   private final OpenCalls calls;
   private final PeerState peer;
@@ -74,7 +75,7 @@ public final class DecisionService implements Decisions {
   public DecisionService(ActorSystem<?> system, Environment environment) {
     this.calls = OpenCalls.get(system);
     this.peer = environment.state();
-    this.delivery = new Delivery(environment.tasks(), peer);
+    this.delivery = new Delivery(environment.tasks(), peer, environment.agents());
     this.raft = new RaftProtocol(environment.group(), delivery);
     this.gossip = new GossipProtocol(system, environment, delivery);
     this.pbft =

@@ -3,12 +3,11 @@ package dev.mesh.decision.service;
 import dev.mesh.decision.Decisions;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
-import dev.mesh.persistence.serialization.JsonValues;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.decision.Motion;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TypedHandler;
@@ -33,11 +32,9 @@ final class Delivery {
   /** How long the task waits for a handler after the deadline of its decision. */
   private static final Duration TASK_LIFETIME = Duration.ofDays(30);
 
-  /** The body of a {@link Decisions#TASK_ASSIGNMENT}. */
-  record Assignment(String task, String peer) {}
-
   private final CompletionStage<Tasks> tasks;
   private final PeerState state;
+  private final AgentAwards agents;
 
   /** The ids of the decisions whose delivery is under way. */
   private final Set<String> underWay = ConcurrentHashMap.newKeySet();
@@ -45,7 +42,8 @@ final class Delivery {
   /**
    * @param tasks completes when this peer is ready
    */
-  Delivery(CompletionStage<Tasks> tasks, PeerState state) {
+  Delivery(CompletionStage<Tasks> tasks, PeerState state, AgentAwards agents) {
+    this.agents = agents;
     this.tasks = tasks;
     this.state = state;
   }
@@ -105,7 +103,10 @@ final class Delivery {
   /** Returns why the body of an assignment is invalid; empty if it is valid. */
   Optional<String> objection(Motion motion) {
     try {
-      peerOf(assignment(motion));
+      Assignment assignment = Assignment.parse(motion.body());
+      if (assignment.swarm().isEmpty()) { // an agent may still join before the approval
+        peerOf(assignment);
+      }
       return Optional.empty();
     } catch (InvalidTaskException e) {
       return Optional.of(e.getMessage());
@@ -113,7 +114,37 @@ final class Delivery {
   }
 
   private CompletionStage<String> assign(Tasks ready, Motion motion) {
-    Assignment assignment = assignment(motion);
+    Assignment assignment = Assignment.parse(motion.body());
+    return assignment
+        .swarm()
+        .map(swarm -> agents.find(swarm, assignment.worker()))
+        .orElse(CompletableFuture.completedStage(Optional.empty()))
+        .thenCompose(
+            agent ->
+                agent.isPresent()
+                    ? assignToAgent(ready, assignment, agent.get())
+                    : assignToPeer(ready, assignment));
+  }
+
+  private CompletionStage<String> assignToAgent(
+      Tasks ready, Assignment assignment, AgentAwards.Agent agent) {
+    return agents
+        .award(ready, assignment.task(), agent)
+        .thenApply(
+            task -> {
+              if (task.status() == TaskStatus.QUEUED) {
+                return "task '%s' was not awarded, because it is not ready: %s"
+                    .formatted(task.id(), task.why().orElse("it waits"));
+              }
+              return task.peer().equals(Optional.of(new PeerId(assignment.worker())))
+                  ? "task '%s' was awarded to the agent %s"
+                      .formatted(task.id(), assignment.worker())
+                  : "task '%s' was not awarded, because it is %s already"
+                      .formatted(task.id(), task.status().text());
+            });
+  }
+
+  private CompletionStage<String> assignToPeer(Tasks ready, Assignment assignment) {
     PeerId peer = peerOf(assignment);
     return ready
         .assign(assignment.task(), peer)
@@ -124,26 +155,17 @@ final class Delivery {
                     : "task '%s' no longer waited for a peer".formatted(task.id()));
   }
 
-  private static Assignment assignment(Motion motion) {
-    try {
-      Assignment assignment = JsonValues.read(Bytes.utf8(motion.body()), Assignment.class);
-      if (assignment != null && assignment.task() != null && assignment.peer() != null) {
-        Task.checkId(assignment.task());
-        return assignment;
-      }
-    } catch (IllegalArgumentException e) {
-      // invalid JSON gets the same error as a missing field, see below
-    }
-    throw new InvalidTaskException(
-        "the body must be {\"task\": ID, \"peer\": ID}, not %.100s".formatted(motion.body()));
-  }
-
   private PeerId peerOf(Assignment assignment) {
-    List<PeerId> found = state.directory().peersCalled(assignment.peer());
+    List<PeerId> found = state.directory().peersCalled(assignment.worker());
     if (found.size() != 1) {
+      String noAgent =
+          assignment
+              .swarm()
+              .map(", nor an agent with a lease in the swarm '%s'"::formatted)
+              .orElse("");
       throw new InvalidTaskException(
-          "'%.100s' is not the id or name of one peer; 'mesh peers' lists them"
-              .formatted(assignment.peer()));
+          "'%.100s' is not the id or name of one peer%s; 'mesh peers' lists the peers"
+              .formatted(assignment.worker(), noAgent));
     }
     return found.get(0);
   }
