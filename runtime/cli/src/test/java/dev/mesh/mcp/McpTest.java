@@ -12,7 +12,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.http.body.Json;
 import dev.mesh.node.TestNode;
+import dev.mesh.protocols.decision.Decision;
+import dev.mesh.task.Task;
 import io.modelcontextprotocol.client.McpClient;
 import io.modelcontextprotocol.client.McpSyncClient;
 import io.modelcontextprotocol.client.transport.HttpClientStreamableHttpTransport;
@@ -79,7 +82,11 @@ class McpTest {
             .initializationTimeout(TIMEOUT)
             .build()) {
       sdk.initialize();
-      assertEquals(8, sdk.listTools().tools().size());
+      assertEquals(10, sdk.listTools().tools().size());
+      McpSchema.CallToolResult unlisted =
+          sdk.callTool(
+              McpSchema.CallToolRequest.builder("swarm_status").arguments(Map.of()).build());
+      assertEquals("mesh", Sdk.tree(unlisted.structuredContent()).path("topology").asText());
       McpSchema.CallToolResult result =
           sdk.callTool(
               McpSchema.CallToolRequest.builder("task_submit")
@@ -135,6 +142,87 @@ class McpTest {
   }
 
   @Test
+  void listsTheTasksThatClaimsTakeInTheirOrder() {
+    ann.call("task_submit", "id: z-older, kind: paint");
+    ann.call("task_submit", "id: a-newer, kind: paint");
+    ann.call("task_submit", "id: high-wall, kind: paint, capabilities: [ladder], priority: 9");
+
+    assertEquals(
+        List.of("z-older", "a-newer"),
+        bob.call("task_ready", "kinds: [paint]").findValuesAsText("id"));
+    String withLadder = "kinds: [paint], capabilities: [ladder]";
+    List<String> listed = bob.call("task_ready", withLadder).findValuesAsText("id");
+    assertEquals(List.of("high-wall", "z-older", "a-newer"), listed);
+    listed.forEach(
+        id -> assertEquals(id, bob.call("task_claim", withLadder).at("/task/id").asText()));
+  }
+
+  @Test
+  void aBacklogOfAnotherKindHidesNoTask() {
+    IntStream.range(0, 51)
+        .mapToObj(
+            i ->
+                node.mesh()
+                    .tasks()
+                    .enqueue(Task.of("mail").id("mail-" + i).priority(50))
+                    .toCompletableFuture())
+        .toList()
+        .forEach(CompletableFuture::join);
+    ann.call("task_submit", "id: hidden");
+
+    JsonNode own = bob.call("task_ready", "");
+    assertTrue(own.findValuesAsText("id").contains("hidden"), own::toString);
+    assertEquals(Set.of("agent"), Set.copyOf(own.findValuesAsText("kind")));
+    assertHas("mail", bob.call("task_ready", "kinds: [unused]").path("note"));
+    JsonNode backlog = bob.call("task_ready", "kinds: [mail]");
+    assertEquals(50, backlog.path("ready").size());
+    assertTrue(backlog.path("more").asBoolean());
+    ann.call("task_cancel", "id: mail-0");
+    assertFalse(bob.call("task_ready", "kinds: [mail]").get("more").asBoolean());
+  }
+
+  @Test
+  void anAgentReportsProgressUntilItsTaskIsCancelled() {
+    ann.call("task_submit", "id: long");
+    String report =
+        "id: long, progress: half done, token: "
+            + bob.call("task_claim", "id: long").at("/task/token");
+    bob.call("task_progress", report);
+    assertEquals("half done", ann.call("task_status", "id: long").path("progress").asText());
+
+    assertEquals("cancelled", ann.call("task_cancel", "id: long").path("status").asText());
+    assertHas("the task is cancelled", bob.refusal("task_progress", report));
+  }
+
+  @Test
+  void reservationsEndWithTheLease() {
+    TestAgent returning = agent("returning&lease=2s");
+    TestAgent elsewhere = new TestAgent(client, "agent=eve&lease=2s&swarm=other-" + swarm);
+    elsewhere.call("reserve_paths", "paths: [old]");
+    returning.call("reserve_paths", "paths: [docs]");
+
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> bob.call("reserve_paths", "paths: [docs/a]").path("granted").asBoolean());
+    assertEquals(
+        "left",
+        bob.call("daa_fault_tolerance", "agentId: returning, strategy: failover_recovery")
+            .path("status")
+            .asText());
+
+    // Nobody reads the other swarm's reservations before their agent returns.
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                bob.result("daa_fault_tolerance", json("agentId: eve, swarmId: other-" + swarm))
+                    .path("isError")
+                    .asBoolean());
+    assertEquals(
+        List.of("new"), elsewhere.call("reserve_paths", "paths: [new]").findValuesAsText("path"));
+  }
+
+  @Test
   void aSilentAgentLosesItsTask() {
     TestAgent silent = agent("silent&lease=2s");
     ann.call("task_submit", "id: dropped");
@@ -176,6 +264,18 @@ class McpTest {
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertHas("is drained", ann.call("swarm_status", "")));
     node.run(0, "drain --undo " + peer);
+  }
+
+  @Test
+  void findsAPeerByItsNameUnlessAnAgentHasThatName() {
+    String name = node.mesh().self().name();
+    assertEquals(
+        node.mesh().self().value(),
+        ann.call("daa_fault_tolerance", "agentId: " + name).path("id").asText());
+
+    join(agent(name));
+    assertEquals(
+        "agent", ann.call("daa_fault_tolerance", "agentId: " + name).path("type").asText());
   }
 
   @Test
@@ -252,6 +352,104 @@ class McpTest {
   }
 
   @Test
+  void anAgentVotesOnlyUnderItsOwnName() {
+    ann.call(
+        "daa_consensus", "agents: [ann, bob, eve], proposal: p, proposal_id: own, threshold: 1");
+    String vote = "proposal_id: own, vote: approve, agents: ";
+
+    assertHas("cannot act as 'bob'", ann.refusal("daa_consensus", vote + "bob"));
+    assertHas("cannot act as 'bob', 'eve'", ann.refusal("daa_consensus", vote + "[bob, eve]"));
+    assertEquals(json("ann: true"), ann.call("daa_consensus", vote + "[ann, bob]").path("votes"));
+    TestAgent nameless = new TestAgent(client, "");
+    assertEquals(
+        json("ann: true, eve: true"), nameless.call("daa_consensus", vote + "eve").path("votes"));
+  }
+
+  @Test
+  void aVoterSeesAProposalUntilItHasVoted() {
+    TestAgent voter = agent("voter");
+    CompletableFuture<JsonNode> waiting =
+        CompletableFuture.supplyAsync(() -> voter.call("pending_votes", "wait: 45"));
+    ann.call("daa_consensus", "agents: [ann], proposal: for others");
+    ann.call("daa_consensus", "agents: [ann, voter], proposal: p, proposal_id: asked");
+    assertEquals(List.of("asked"), waiting.join().findValuesAsText("proposal_id"));
+
+    voter.call("daa_consensus", "proposal_id: asked, vote: approve");
+    assertEquals(json("proposals: [], more: false"), voter.call("pending_votes", ""));
+  }
+
+  /** Approves an assignment whose JSON is in a string, and returns what the mesh has done. */
+  private String assign(String task, String worker) {
+    ObjectNode body =
+        json("reason: knows it").put("task_assignment", task).put("assigned_to", worker);
+    JsonNode id =
+        ann.result(
+                "daa_consensus",
+                json("agents: current, vote: approve").put("proposal", body.toString()))
+            .at("/structuredContent/proposal_id");
+    return await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> ann.call("daa_consensus", "proposal_id: " + id).path("delivery"),
+            JsonNode::isTextual)
+        .asText();
+  }
+
+  @Test
+  void anApprovedAssignmentAwardsTheTaskToTheAgent() {
+    join(bob);
+    ann.call("task_submit", "id: login, kind: code");
+    assertHas("awarded to the agent bob", assign("login", "bob"));
+
+    assertHas("'bob' has the task", ann.call("task_claim", "id: login"));
+    JsonNode task = bob.call("task_claim", "kinds: [code]").path("task");
+    assertEquals("login", task.path("id").asText());
+    assertFalse(bob.call("task_claim", "kinds: [code]").path("claimed").asBoolean());
+    bob.call("task_complete", "id: login, result: done, token: " + task.path("token"));
+  }
+
+  @Test
+  void anAssignmentSaysWhyItHadNoEffect() {
+    join(bob);
+    ann.call("task_submit", "id: later, kind: echo, notBefore: 1h");
+
+    assertHas("is not ready: it starts at", assign("later", "bob"));
+    assertHas("nor an agent with a lease", assign("later", "nobody"));
+    assertHas("missing", assign("missing", "bob"));
+    assertFalse(bob.call("task_claim", "kinds: [unused]").path("claimed").asBoolean());
+  }
+
+  @Test
+  void anAssignmentMayNameAPeer() {
+    ann.call("task_submit", "id: early, kind: echo, notBefore: 1h");
+
+    await() // another test may just have drained the peer
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertHas(
+                    "awarded to " + node.mesh().self(),
+                    assign("early", node.mesh().self().name())));
+  }
+
+  @Test
+  void analyzesTheOutcomesOfDecisions() {
+    ann.call("daa_consensus", "agents: current, proposal: p, vote: approve");
+    long approved =
+        node.mesh().decisions().localCopies().stream()
+            .filter(it -> it.status() == Decision.Status.APPROVED)
+            .count();
+
+    assertEquals(
+        approved,
+        ann.call(
+                "neural_patterns",
+                "action: analyze, operation: consensus_tracking, outcome: decision_approved")
+            .at("/outcome/count")
+            .asLong());
+  }
+
+  @Test
   void agentsShareTheMemoryWithOtherClients() {
     ann.call(
         "memory_usage", "action: store, namespace: notes, key: plan, value: go north, ttl: 3600");
@@ -271,6 +469,18 @@ class McpTest {
   }
 
   @Test
+  void numbersKeepAllTheirDigits() {
+    String numbers = "[99999999999999.99,1E+400,1.10]";
+    JsonNode value = Json.readTree(numbers.getBytes(UTF_8));
+    ann.result("task_submit", json("id: sums, kind: sums").set("payload", value));
+    ann.result("memory_usage", json("action: store, key: sums").set("value", value));
+
+    assertEquals(numbers, bob.call("task_claim", "id: sums").at("/task/payload").asText());
+    assertEquals(
+        numbers, bob.call("memory_usage", "action: retrieve, key: sums").path("value").asText());
+  }
+
+  @Test
   void predictsOnlyFromReportedOutcomes() {
     assertFalse(
         ann.call("neural_patterns", "action: predict, operation: deploy").has("prediction"));
@@ -283,6 +493,10 @@ class McpTest {
         bob.call("neural_patterns", "action: predict, operation: deploy"));
     assertHas(
         "\"broken\":{\"count\":1,\"rate\":0.25}", bob.call("neural_patterns", "action: analyze"));
+    assertEquals(
+        json("name: broken, count: 1, rate: 0.25"),
+        bob.call("neural_patterns", "action: analyze, operation: deploy, outcome: broken")
+            .path("outcome"));
   }
 
   @Test
@@ -292,6 +506,14 @@ class McpTest {
         ann.call("swarm_monitor", "interval: 10, metrics: [connectivity]")
             .at("/metrics/network/connectivityPercent")
             .asInt());
+    JsonNode load =
+        await()
+            .atMost(TIMEOUT)
+            .until(
+                () -> ann.call("swarm_monitor", "metrics: load variance").at("/metrics/load"),
+                JsonNode::isObject);
+    assertEquals(
+        Math.sqrt(load.get("variance").asDouble()), load.get("standardDeviation").asDouble());
     assertTrue(
         ann.call("performance_report", "timeframe: 7d, format: json")
                 .at("/metrics/store/syncs/total")
@@ -336,8 +558,9 @@ class McpTest {
             .add("é".repeat(3_000));
     ObjectNode valid =
         json(
-            "id: odd, token: 1, result: r, to: bob, message: m, paths: [p], proposal: p, agentId: ann, key: k, value: v, operation: o, outcome: o");
-    for (JsonNode tool : ann.request("tools/list", json("")).at("/result/tools")) {
+            "id: odd, token: 1, result: r, progress: p, to: bob, message: m, paths: [p], proposal: p, agentId: ann, key: k, value: v, operation: o, outcome: o");
+    for (JsonNode tool :
+        agent("ann&tools=all").request("tools/list", json("")).at("/result/tools")) {
       String name = tool.path("name").asText();
       valid.put("action", name.equals("memory_usage") ? "store" : "learn");
       for (Map.Entry<String, JsonNode> argument : tool.at("/inputSchema/properties").properties()) {

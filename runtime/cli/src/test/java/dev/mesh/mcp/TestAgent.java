@@ -34,7 +34,7 @@ public record TestAgent(MeshClient client, String query, boolean hasTasksExtensi
     return Json.readTree(
         client
             .callMcp(
-                query.isEmpty() ? "tools=all" : "tools=all&" + query,
+                query.isEmpty() ? "swarm=default" : query,
                 MirroredHeaders.of(request),
                 request.toString())
             .getBytes(UTF_8));

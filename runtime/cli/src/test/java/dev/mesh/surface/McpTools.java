@@ -71,15 +71,19 @@ final class McpTools {
   private void callTools() {
     call("a", "task_submit", "{'id':'m','kind':'for-agents','payload':'a','deadline':'1h'}");
     call("a", "task_ready", "{'kinds':['for-agents']}");
+    call("a", "task_ready", "{'kinds':['unused']}");
     JsonNode token = call("a", "task_claim", "{'id':'m','wait':'40s'}").at("/task/token");
     call("a", "task_ready", "{'kinds':['for-agents']}");
+    call("a", "task_progress", "{'id':'m','token':%s,'progress':'a'}".formatted(token));
     call("a", "task_complete", "{'id':'m','token':%s,'result':'a'}".formatted(token));
     call("a", "task_status", "{'id':'m'}");
+    call("a", "task_cancel", "{'id':'m'}");
     call("a", "send_message", "{'to':['a','absent'],'message':'a'}");
     call("a", "read_messages", "{}");
     call("a", "reserve_paths", "{'paths':['src/**']}");
     call("b", "reserve_paths", "{'paths':['src/a']}");
     JsonNode id = call("a", "daa_consensus", "{'proposal':'a','agents':['a']}").get("proposal_id");
+    call("a", "pending_votes", "{}");
     call("a", "daa_consensus", "{'proposal_id':%s,'vote':'yes'}".formatted(id));
     call("a", "daa_fault_tolerance", "{'agentId':'a'}");
     for (String action : List.of("store", "retrieve", "list", "search", "delete")) {

@@ -21,6 +21,10 @@ import reactor.core.publisher.Mono;
  */
 final class LegacyServer implements McpStatelessServerTransport {
   private final List<String> toolNames = new ArrayList<>();
+
+  /** The answer to {@code tools/list}. The SDK would list every tool that can be called. */
+  private final List<McpSchema.Tool> listed;
+
   private McpStatelessServerHandler handler;
 
   LegacyServer(Tools tools, boolean allTools) {
@@ -31,7 +35,11 @@ final class LegacyServer implements McpStatelessServerTransport {
             .capabilities(McpSchema.ServerCapabilities.builder().tools(false).build())
             .jsonMapper(Sdk.JSON)
             .jsonSchemaValidator(Sdk.SCHEMAS);
-    for (Map<String, Object> definition : tools.definitions(allTools)) {
+    this.listed =
+        tools.definitions(allTools).stream()
+            .map(it -> Sdk.JSON.convertValue(it, McpSchema.Tool.class))
+            .toList();
+    for (Map<String, Object> definition : tools.definitions(true)) {
       McpSchema.Tool tool = Sdk.JSON.convertValue(definition, McpSchema.Tool.class);
       toolNames.add(tool.name());
       server.toolCall(
@@ -44,6 +52,9 @@ final class LegacyServer implements McpStatelessServerTransport {
   }
 
   Mono<JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
+    if (request.method().equals(McpSchema.METHOD_TOOLS_LIST)) {
+      return Mono.just(JSONRPCResponse.result(request.id(), Map.of("tools", listed)));
+    }
     String tool = Sdk.tree(request.params()).path("name").asText();
     if (request.method().equals(McpSchema.METHOD_TOOLS_CALL) && !toolNames.contains(tool)) {
       return invalid(

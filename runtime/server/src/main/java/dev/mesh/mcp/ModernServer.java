@@ -26,15 +26,14 @@ final class ModernServer implements McpAsyncToolRepository {
   private static final long LIST_TTL_MILLIS = 300_000;
 
   private final Tools tools;
-  private final List<McpSchema.Tool> definitions;
+  private final List<McpSchema.Tool> listed;
+  private final List<McpSchema.Tool> callable;
   private final McpServer server;
 
   ModernServer(Tools tools, boolean allTools, TasksExtension tasks) {
     this.tools = tools;
-    this.definitions =
-        tools.definitions(allTools).stream()
-            .map(it -> Sdk.JSON.convertValue(it, McpSchema.Tool.class))
-            .toList();
+    this.listed = definitions(tools, allTools);
+    this.callable = definitions(tools, true);
     this.server =
         McpServer.builder()
             .serverInfo(McpSchema.Implementation.builder(Sdk.NAME, Sdk.VERSION).build())
@@ -45,6 +44,12 @@ final class ModernServer implements McpAsyncToolRepository {
                     this, Sdk.JSON, Sdk.SCHEMAS, LIST_TTL_MILLIS, McpSchema.CacheScope.PRIVATE))
             .feature(tasks)
             .build();
+  }
+
+  private static List<McpSchema.Tool> definitions(Tools tools, boolean all) {
+    return tools.definitions(all).stream()
+        .map(it -> Sdk.JSON.convertValue(it, McpSchema.Tool.class))
+        .toList();
   }
 
   /**
@@ -62,12 +67,12 @@ final class ModernServer implements McpAsyncToolRepository {
 
   @Override
   public Mono<ToolsPage> list(McpRequestContext context, String cursor) {
-    return Mono.just(ToolsPage.of(definitions));
+    return Mono.just(ToolsPage.of(listed));
   }
 
   @Override
   public Mono<McpAsyncTool> find(McpRequestContext context, String name) {
-    return Mono.justOrEmpty(definitions.stream().filter(it -> it.name().equals(name)).findAny())
+    return Mono.justOrEmpty(callable.stream().filter(it -> it.name().equals(name)).findAny())
         .map(tool -> McpAsyncTool.of(tool, this::call));
   }
 

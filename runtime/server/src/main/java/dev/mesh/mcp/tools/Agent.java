@@ -5,6 +5,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.protocols.swarm.SwarmKeys;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +15,8 @@ import java.util.Set;
  * The sender of an MCP request, as identified by the request's token and URL query.
  *
  * @param swarm the swarm (group of agents) that the agent belongs to
+ * @param seesAllTools whether {@code tools/list} has all tools; an agent can call all of them
+ *     anyway
  * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
  */
 public record Agent(
@@ -41,7 +44,7 @@ public record Agent(
         caller
             .actingAs(Optional.ofNullable(query.get("agent")))
             .map(name -> Roster.checkName("an agent", name)),
-        Roster.checkName("a swarm", query.getOrDefault("swarm", "default")),
+        Roster.checkName("a swarm", query.getOrDefault("swarm", SwarmKeys.DEFAULT_SWARM)),
         lease,
         query.containsKey("tools"));
   }

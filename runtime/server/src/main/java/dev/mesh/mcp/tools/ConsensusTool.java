@@ -1,35 +1,76 @@
 package dev.mesh.mcp.tools;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.decision.Decisions;
 import dev.mesh.decision.Proposal;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.DecisionJson;
+import dev.mesh.protocols.decision.Decision;
+import dev.mesh.protocols.swarm.SwarmKeys;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.stream.javadsl.Sink;
 
-/** The tool {@code daa_consensus}: proposes, votes, or reads a decision. */
+/** The tools with which agents propose, vote, and find the decisions that wait for their votes. */
 final class ConsensusTool {
   private static final Set<String> APPROVALS = Set.of("true", "approve", "yes");
+  private static final int MAX_PENDING = 20;
+
+  /** How long the answer waits until an approved assignment has been carried out. */
+  private static final Duration DELIVERY_WAIT = Duration.ofSeconds(3);
+
+  private static final long DELIVERY_POLL_MILLIS = 100;
 
   private ConsensusTool() {}
 
   static CompletionStage<ObjectNode> call(ToolCall call) {
     Decisions decisions = call.started(call.mesh.decisions());
     Duration wait = call.waitTime();
+    Optional<String> voter =
+        call.arguments.has("vote") ? Optional.of(voter(call)) : Optional.empty();
+    boolean approves = APPROVALS.contains(call.arguments.path("vote").asText());
     CompletionStage<String> id =
         call.arguments.has("proposal")
             ? propose(call, decisions)
             : CompletableFuture.completedStage(idOf(call));
     return id.thenCompose(
-            it -> vote(call, decisions, it).thenCompose(voted -> decisions.await(it, wait)))
-        .thenApply(
-            decision -> DecisionJson.write(decision).put("proposal_id", decision.motion().id()));
+            it ->
+                voter.isEmpty()
+                    ? CompletableFuture.completedStage(it)
+                    : decisions.vote(it, voter.get(), approves).thenApply(Decision::id))
+        .thenCompose(it -> decisions.await(it, wait))
+        .thenCompose(
+            it -> awaitAssignment(decisions, it, System.nanoTime() + DELIVERY_WAIT.toNanos()))
+        .thenApply(ConsensusTool::write);
+  }
+
+  private static ObjectNode write(Decision decision) {
+    return DecisionJson.write(decision).put("proposal_id", decision.id());
+  }
+
+  /** Waits until an approved assignment has taken effect, so that the agent's next call sees it. */
+  private static CompletionStage<Decision> awaitAssignment(
+      Decisions decisions, Decision decision, long untilNanos) {
+    boolean isAssignment = decision.motion().type().equals(Optional.of(Decisions.TASK_ASSIGNMENT));
+    if (!isAssignment || !decision.needsDelivery() || System.nanoTime() - untilNanos >= 0) {
+      return CompletableFuture.completedStage(decision);
+    }
+    return CompletableFuture.supplyAsync(
+            decision::id,
+            CompletableFuture.delayedExecutor(DELIVERY_POLL_MILLIS, TimeUnit.MILLISECONDS))
+        .thenCompose(decisions::get)
+        .exceptionally(failure -> decision)
+        .thenCompose(latest -> awaitAssignment(decisions, latest, untilNanos));
   }
 
   private static String idOf(ToolCall call) {
@@ -47,6 +88,8 @@ final class ConsensusTool {
             .deepCopy()
             .retain("threshold", "deadline")
             .set("body", call.arguments.get("proposal"));
+    assignment(call.arguments.get("proposal"))
+        .ifPresent(body -> markAsAssignment(json, body, call.swarm().id()));
     call.text("proposal_id").ifPresent(id -> json.put("id", id));
     Proposal proposal = DecisionJson.parse(json);
     return call.agents("agents")
@@ -62,24 +105,78 @@ final class ConsensusTool {
             });
   }
 
-  private static CompletionStage<?> vote(ToolCall call, Decisions decisions, String id) {
-    if (!call.arguments.has("vote")) {
-      return CompletableFuture.completedStage(null);
+  /**
+   * Returns the proposal as an object, if it assigns a task. The proposal may be JSON in a string.
+   */
+  private static Optional<ObjectNode> assignment(JsonNode proposal) {
+    JsonNode body;
+    try {
+      body =
+          proposal.isTextual()
+              ? Json.readTree(proposal.textValue().getBytes(StandardCharsets.UTF_8))
+              : proposal;
+    } catch (Problem notJson) {
+      return Optional.empty();
     }
-    call.agent.caller().checkRole(Role.WORK);
-    return decisions.vote(id, voter(call), APPROVALS.contains(call.arguments.get("vote").asText()));
+    return body instanceof ObjectNode fields
+            && fields.path(Decisions.TASK_ASSIGNMENT).isTextual()
+            && fields.path("assigned_to").isTextual()
+        ? Optional.of(fields)
+        : Optional.empty();
+  }
+
+  /** Lets the mesh carry out the approved proposal. The body then must say where the agent is. */
+  private static void markAsAssignment(ObjectNode proposal, ObjectNode body, String swarm) {
+    proposal.put("type", Decisions.TASK_ASSIGNMENT);
+    if (!swarm.equals(SwarmKeys.DEFAULT_SWARM) && !body.has("swarm")) {
+      proposal.set("body", body.deepCopy().put("swarm", swarm));
+    }
   }
 
   /**
-   * Returns the voter. In a vote on an existing proposal, the argument {@code agents} may name the
-   * voter.
+   * Returns the caller's name as a voter. A caller without a name of its own may state one in
+   * {@code agents}.
    */
   private static String voter(ToolCall call) {
+    call.agent.caller().checkRole(Role.WORK);
     List<String> named = call.texts("agents");
-    boolean namesVoter =
-        !call.arguments.has("proposal") && named.size() == 1 && !named.contains(ToolCall.ALL);
-    return namesVoter
-        ? call.agent.caller().actingAs(Optional.of(call.resolve(named.get(0)))).orElseThrow()
-        : call.name();
+    if (call.arguments.has("proposal") || named.isEmpty() || named.contains(ToolCall.ALL)) {
+      return call.name();
+    }
+    List<String> stated = named.stream().map(call::resolve).toList();
+    if (stated.size() == 1 && call.agent.name().isEmpty()) {
+      return stated.get(0);
+    }
+    if (!stated.contains(call.name())) {
+      throw Problem.forbidden(
+          "you are '%s', so you cannot act as '%s'; leave out 'agents' to cast your own vote, and ask the others for theirs with send_message"
+              .formatted(call.name(), String.join("', '", stated)));
+    }
+    return call.name();
+  }
+
+  static CompletionStage<ObjectNode> pending(ToolCall call) {
+    Decisions decisions = call.started(call.mesh.decisions());
+    String voter = call.name();
+    Duration wait = call.waitTime();
+    return decisions
+        .awaitingVoteOf(voter)
+        .thenCompose(
+            found ->
+                found.isEmpty() && !wait.isZero()
+                    ? decisions
+                        .watch()
+                        .filter(it -> it.awaitsVoteOf(voter))
+                        .takeWithin(wait)
+                        .runWith(Sink.headOption(), call.system())
+                        .thenCompose(over -> decisions.awaitingVoteOf(voter))
+                    : CompletableFuture.completedStage(found))
+        .thenApply(
+            found -> {
+              ObjectNode json = JsonResponses.object();
+              json.putArray("proposals")
+                  .addAll(found.stream().limit(MAX_PENDING).map(ConsensusTool::write).toList());
+              return json.put("more", found.size() > MAX_PENDING);
+            });
   }
 }

@@ -6,25 +6,69 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.PeerJson;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.task.TaskClaims;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 
 /** The tool {@code daa_fault_tolerance}: checks an agent or a peer, or takes work away from it. */
 final class FaultTool {
+  private static final String RECOVERED =
+      "the agent's lease has ended: its tasks are awarded again, and its paths are free";
+
   private FaultTool() {}
 
+  /**
+   * Looks for a peer with the id, then for an agent with a lease, then for a peer with the name. A
+   * check of a peer also works without a majority, which the list of agents needs.
+   */
   static CompletionStage<ObjectNode> call(ToolCall call) {
     String id = call.resolve(call.required("agentId", "reviewer"));
     boolean isFailover = call.text("strategy").equals(Optional.of("failover_recovery"));
     Optional<MeshApi.Peer> peer =
         call.mesh.peers().stream().filter(it -> it.id().equals(id)).findAny();
-    return peer.isPresent()
-        ? forPeer(call, peer.get(), isFailover)
-        : forAgent(call, id, isFailover);
+    if (peer.isPresent()) {
+      return forPeer(call, peer.get(), isFailover);
+    }
+    if (isFailover) {
+      call.agent
+          .caller()
+          .checkRole(call.agent.name().equals(Optional.of(id)) ? Role.WORK : Role.ADMIN);
+    }
+    List<MeshApi.Peer> named =
+        call.mesh.peers().stream().filter(it -> new PeerId(it.id()).name().equals(id)).toList();
+    return call.swarm()
+        .agents()
+        .exceptionallyCompose(
+            failure ->
+                !isFailover && !named.isEmpty()
+                    ? CompletableFuture.completedStage(Roster.EMPTY)
+                    : CompletableFuture.failedStage(failure))
+        .thenCompose(
+            roster -> {
+              if (roster.sessionOf(id).isPresent()) {
+                return forAgent(call, id, roster.sessionOf(id).get(), isFailover);
+              } else if (!named.isEmpty()) {
+                return forPeer(call, onlyOne(id, named), isFailover);
+              } else if (isFailover) {
+                return forFormerAgent(call, id, roster);
+              }
+              throw new Problem(404, "not-found", unknown(call, id, roster));
+            });
+  }
+
+  private static MeshApi.Peer onlyOne(String name, List<MeshApi.Peer> peers) {
+    if (peers.size() > 1) {
+      throw Problem.invalid(
+          "more than one peer has the name '%s'; give one of the ids %s"
+              .formatted(name, peers.stream().map(MeshApi.Peer::id).toList()));
+    }
+    return peers.get(0);
   }
 
   private static CompletionStage<ObjectNode> forPeer(
@@ -40,54 +84,45 @@ final class FaultTool {
   }
 
   private static CompletionStage<ObjectNode> forAgent(
-      ToolCall call, String name, boolean isFailover) {
-    if (isFailover) {
-      call.agent
-          .caller()
-          .checkRole(call.agent.name().equals(Optional.of(name)) ? Role.WORK : Role.ADMIN);
-    }
-    Swarm swarm = call.swarm();
-    return swarm
-        .agents()
+      ToolCall call, String name, String session, boolean isFailover) {
+    return call.tasks()
+        .claims()
+        .claimable(Set.of(TaskTools.AGENT_KIND), Set.of(), Optional.of(session))
         .thenCompose(
-            roster -> {
-              String session =
-                  roster.sessionOf(name).orElseThrow(() -> unknown(call, name, roster));
-              return call.tasks()
-                  .claims()
-                  .ready(Set.of(), Optional.of(session))
-                  .thenCompose(
-                      tasks -> {
-                        ObjectNode json =
-                            JsonResponses.object()
-                                .put("id", name)
-                                .put("type", "agent")
-                                .put("status", "up");
-                        tasks.held().stream()
-                            .map(TaskClaims.Preview::id)
-                            .forEach(json.putArray("tasks")::add);
-                        return isFailover
-                            ? swarm
-                                .expel(name, session)
-                                .thenApply(
-                                    done ->
-                                        json.put("status", "left")
-                                            .put(
-                                                "done",
-                                                "the agent's lease has ended: its tasks are awarded again, and its paths are free"))
-                            : CompletableFuture.completedStage(json);
-                      });
+            tasks -> {
+              ObjectNode json = agent(name, isFailover ? "left" : "up");
+              tasks.held().stream()
+                  .map(TaskClaims.Preview::id)
+                  .forEach(json.putArray("tasks")::add);
+              if (tasks.moreHeld()) {
+                json.put("moreTasks", true);
+              }
+              return isFailover
+                  ? call.swarm().expel(name, session).thenApply(done -> json.put("done", RECOVERED))
+                  : CompletableFuture.completedStage(json);
             });
   }
 
-  private static Problem unknown(ToolCall call, String name, Roster roster) {
-    return new Problem(
-        404,
-        "not-found",
-        "'%s' is neither a peer nor an agent with a lease, so it holds no task; the agents are %s, and the peers are %s"
-            .formatted(
-                name,
-                roster.sessions().keySet(),
-                call.mesh.peers().stream().map(MeshApi.Peer::id).toList()));
+  /** Answers for a name without a lease. The swarm does not remember its former agents. */
+  private static CompletionStage<ObjectNode> forFormerAgent(
+      ToolCall call, String name, Roster roster) {
+    ObjectNode json = agent(name, "left");
+    json.putArray("tasks");
+    json.put("note", unknown(call, name, roster));
+    return call.swarm()
+        .updateReservations(UnaryOperator.identity())
+        .thenApply(rest -> json.put("done", RECOVERED));
+  }
+
+  private static ObjectNode agent(String name, String status) {
+    return JsonResponses.object().put("id", name).put("type", "agent").put("status", status);
+  }
+
+  private static String unknown(ToolCall call, String name, Roster roster) {
+    return "'%s' is neither a peer nor an agent with a lease, so it holds no task and no path; the agents are %s, and the peers are %s"
+        .formatted(
+            name,
+            roster.sessions().keySet(),
+            call.mesh.peers().stream().map(MeshApi.Peer::id).toList());
   }
 }

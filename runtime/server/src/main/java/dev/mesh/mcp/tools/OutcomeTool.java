@@ -12,8 +12,10 @@ import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.swarm.OutcomeCounts;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * The tool {@code neural_patterns}. Despite its name, the tool only counts the outcomes that agents
@@ -23,6 +25,9 @@ final class OutcomeTool {
   private static final String NAMESPACE = "mesh.outcomes";
   private static final int MAX_LISTED = 100;
 
+  /** The operation whose outcomes are those of the mesh's decisions, unless agents report any. */
+  private static final String DECISIONS = "consensus_tracking";
+
   private OutcomeTool() {}
 
   static CompletionStage<ObjectNode> call(ToolCall call) {
@@ -30,15 +35,72 @@ final class OutcomeTool {
         new TypedMemory<>(call.started(call.mesh.memory(NAMESPACE)), OutcomeCounts.class);
     String action = call.required("action", "analyze");
     if (action.equals("analyze") && call.text("operation").isEmpty()) {
-      return list(memory.bytes());
+      return list(memory.bytes())
+          .thenApply(json -> warnOfUnused(call, json, "outcome", "metadata"));
     }
     String operation = call.required("operation", "deploy");
+    if (action.equals("learn")) {
+      return memory
+          .update(operation, OutcomeCounts.NONE, learn(call))
+          .thenApply(counts -> write(operation, counts));
+    }
     return memory
-        .update(
-            operation,
-            OutcomeCounts.NONE,
-            action.equals("learn") ? learn(call) : UnaryOperator.identity())
-        .thenApply(counts -> write(operation, counts));
+        .update(operation, OutcomeCounts.NONE, UnaryOperator.identity())
+        .thenCompose(
+            reported ->
+                operation.equals(DECISIONS) && reported.total() == 0
+                    ? countDecisions(call)
+                        .thenApply(
+                            counts ->
+                                analyze(call, operation, counts)
+                                    .put("source", "the decisions that the mesh keeps"))
+                    : CompletableFuture.completedStage(analyze(call, operation, reported)))
+        .thenApply(json -> warnOfUnused(call, json, "metadata"));
+  }
+
+  private static CompletionStage<OutcomeCounts> countDecisions(ToolCall call) {
+    return call.started(call.mesh.decisions())
+        .list()
+        .thenApply(
+            all ->
+                new OutcomeCounts(
+                    all.stream()
+                        .filter(it -> !it.isOpen())
+                        .collect(
+                            Collectors.groupingBy(
+                                it -> "decision_" + it.status().name().toLowerCase(Locale.ROOT),
+                                Collectors.counting())),
+                    ""));
+  }
+
+  /** Writes the counts, and singles out the outcome that the call asks about. */
+  private static ObjectNode analyze(ToolCall call, String operation, OutcomeCounts counts) {
+    ObjectNode json = write(operation, counts);
+    call.text("outcome")
+        .ifPresent(
+            outcome -> {
+              long count = counts.counts().getOrDefault(outcome, 0L);
+              ObjectNode asked = json.putObject("outcome").put("name", outcome).put("count", count);
+              if (counts.total() > 0) {
+                asked.put("rate", (double) count / counts.total());
+              }
+              json.withArrayProperty("notes")
+                  .add(
+                      "this call has recorded nothing; to record an outcome, use the action 'learn'");
+            });
+    return json;
+  }
+
+  private static ObjectNode warnOfUnused(ToolCall call, ObjectNode json, String... arguments) {
+    for (String name : arguments) {
+      if (call.arguments.has(name)) {
+        json.withArrayProperty("warnings")
+            .add(
+                "the argument '%s' was ignored; to record it, use the action 'learn' with an 'operation'"
+                    .formatted(name));
+      }
+    }
+    return json;
   }
 
   private static UnaryOperator<OutcomeCounts> learn(ToolCall call) {

@@ -10,9 +10,12 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.swarm.AssignedTasks;
 import dev.mesh.protocols.swarm.Mailbox;
 import dev.mesh.protocols.swarm.Reservations;
+import dev.mesh.protocols.swarm.Reservations.Reservation;
 import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.protocols.swarm.SwarmKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -28,21 +31,19 @@ import org.apache.pekko.stream.javadsl.Sink;
  * dev.mesh.protocols.swarm}. Thread-safe.
  */
 final class Swarm {
-  private static final String NAMESPACE = "mesh.swarm.";
-  private static final String ROSTER = "agents";
-  private static final String RESERVATIONS = "reservations";
-  private static final String MAILBOX = "mailbox/";
-
   private final String id;
   private final Memory memory;
   private final Locks sessions;
   private final TypedMemory<Roster> roster;
+  private final TypedMemory<Reservations> reservations;
 
   Swarm(String id, MeshApi mesh) {
     this.id = Roster.checkName("a swarm", id);
-    this.memory = mesh.memory(NAMESPACE + id).orElseThrow(() -> Problem.starting(mesh.health()));
+    this.memory =
+        mesh.memory(SwarmKeys.namespace(id)).orElseThrow(() -> Problem.starting(mesh.health()));
     this.sessions = mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
     this.roster = new TypedMemory<>(memory, Roster.class);
+    this.reservations = new TypedMemory<>(memory, Reservations.class);
   }
 
   String id() {
@@ -55,7 +56,7 @@ final class Swarm {
   }
 
   private CompletionStage<Roster> storedRoster() {
-    return roster.update(ROSTER, Roster.EMPTY, UnaryOperator.identity());
+    return roster.update(SwarmKeys.ROSTER, Roster.EMPTY, UnaryOperator.identity());
   }
 
   private CompletionStage<Set<String>> endedIn(Roster stored) {
@@ -69,7 +70,9 @@ final class Swarm {
     return storedRoster()
         .thenCompose(this::endedIn)
         .thenCompose(
-            ended -> roster.update(ROSTER, Roster.EMPTY, it -> change.apply(it.without(ended))));
+            ended ->
+                roster.update(
+                    SwarmKeys.ROSTER, Roster.EMPTY, it -> change.apply(it.without(ended))));
   }
 
   /**
@@ -98,9 +101,10 @@ final class Swarm {
                     : CompletableFuture.failedStage(failure));
   }
 
+  /** Admits an agent, after dropping the reservations that it had under an earlier lease. */
   private CompletionStage<String> join(String agent, Duration lease) {
-    return sessions
-        .open("agent %s of swarm %s".formatted(agent, id), lease)
+    return updateReservations(UnaryOperator.identity())
+        .thenCompose(rest -> sessions.open("agent %s of swarm %s".formatted(agent, id), lease))
         .thenCompose(
             opened ->
                 updateRoster(it -> it.admit(agent, opened))
@@ -140,16 +144,41 @@ final class Swarm {
   }
 
   /**
-   * Drops the expired reservations, and then applies {@code change} to the remaining reservations.
+   * Drops the reservations that have expired or whose agents have no lease, and then applies {@code
+   * change} to the remaining reservations.
    */
   CompletionStage<Reservations> updateReservations(UnaryOperator<Reservations> change) {
-    return new TypedMemory<>(memory, Reservations.class)
-        .update(
-            RESERVATIONS, Reservations.NONE, it -> change.apply(it.at(System.currentTimeMillis())));
+    return abandonedReservations()
+        .thenCompose(
+            abandoned ->
+                reservations.update(
+                    SwarmKeys.RESERVATIONS,
+                    Reservations.NONE,
+                    it -> change.apply(it.without(abandoned).at(System.currentTimeMillis()))));
+  }
+
+  /**
+   * Reads the reservations before the roster, so that those of a new agent never look abandoned.
+   */
+  private CompletionStage<List<Reservation>> abandonedReservations() {
+    return reservations
+        .get(SwarmKeys.RESERVATIONS)
+        .thenCompose(
+            stored ->
+                stored.isEmpty()
+                    ? CompletableFuture.completedStage(List.of())
+                    : agents().thenApply(stored.get().value()::abandoned));
+  }
+
+  CompletionStage<AssignedTasks> updateAssignedTasks(
+      String agent, UnaryOperator<AssignedTasks> change) {
+    return new TypedMemory<>(memory, AssignedTasks.class)
+        .update(SwarmKeys.assignedTasks(agent), AssignedTasks.NONE, change);
   }
 
   CompletionStage<Mailbox> updateMailbox(String agent, UnaryOperator<Mailbox> change) {
-    return new TypedMemory<>(memory, Mailbox.class).update(MAILBOX + agent, Mailbox.EMPTY, change);
+    return new TypedMemory<>(memory, Mailbox.class)
+        .update(SwarmKeys.mailbox(agent), Mailbox.EMPTY, change);
   }
 
   /**
@@ -157,9 +186,10 @@ final class Swarm {
    * there are messages, so it is enough to watch for that key.
    */
   CompletionStage<?> awaitMessage(String agent, Duration wait, ClassicActorSystemProvider system) {
+    String key = SwarmKeys.mailbox(agent);
     return memory
-        .watch(MAILBOX + agent)
-        .filter(change -> change.kind() == Change.Kind.PUT && change.key().equals(MAILBOX + agent))
+        .watch(key)
+        .filter(change -> change.kind() == Change.Kind.PUT && change.key().equals(key))
         .takeWithin(wait)
         .runWith(Sink.headOption(), system);
   }

@@ -43,15 +43,17 @@ public final class Tools {
   private static final List<Tool> DEFAULT_TOOLS =
       List.of(
           new Tool("task_submit", Role.WORK, TaskTools::submit),
-          new Tool("task_ready", Role.READ, TaskTools::ready),
-          new Tool("task_claim", Role.WORK, TaskTools::claim),
-          new Tool("task_complete", Role.WORK, TaskTools::complete),
+          new Tool("task_ready", Role.READ, WorkTools::ready),
+          new Tool("task_claim", Role.WORK, WorkTools::claim),
+          new Tool("task_progress", Role.WORK, WorkTools::progress),
+          new Tool("task_complete", Role.WORK, WorkTools::complete),
           new Tool("task_status", Role.READ, TaskTools::status),
+          new Tool("task_cancel", Role.WORK, TaskTools::cancel),
           new Tool("send_message", Role.WORK, MessageTools::send),
           new Tool("read_messages", Role.WORK, MessageTools::read),
           new Tool("reserve_paths", Role.WORK, PathTool::reserve));
 
-  /** The tools that {@code ?tools=all} adds. */
+  /** The tools that {@code ?tools=all} adds to the list. Every agent can call them. */
   private static final List<Tool> EXTRA_TOOLS =
       List.of(
           new Tool("swarm_init", Role.WORK, SwarmTools::init),
@@ -61,6 +63,7 @@ public final class Tools {
           new Tool("topology_optimize", Role.ADMIN, MeshTools::optimize),
           new Tool("daa_communication", Role.WORK, MessageTools::send),
           new Tool("daa_consensus", Role.READ, ConsensusTool::call),
+          new Tool("pending_votes", Role.READ, ConsensusTool::pending),
           new Tool("daa_fault_tolerance", Role.READ, FaultTool::call),
           new Tool("memory_usage", Role.READ, MemoryTool::call),
           new Tool("neural_patterns", Role.READ, OutcomeTool::call),

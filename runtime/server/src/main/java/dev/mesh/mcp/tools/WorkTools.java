@@ -1,0 +1,197 @@
+package dev.mesh.mcp.tools;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.JsonFields;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.TaskJson;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.TaskClaims;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** The tools with which agents find, claim and finish tasks. */
+final class WorkTools {
+  private WorkTools() {}
+
+  private static Set<String> kinds(ToolCall call) {
+    return call.texts("kinds").isEmpty()
+        ? Set.of(TaskTools.AGENT_KIND)
+        : Set.copyOf(call.texts("kinds"));
+  }
+
+  private static Set<String> capabilities(ToolCall call) {
+    return Set.copyOf(call.texts("capabilities"));
+  }
+
+  static CompletionStage<ObjectNode> ready(ToolCall call) {
+    CompletionStage<Optional<String>> session =
+        call.mayHoldLease()
+            ? call.session().thenApply(Optional::of)
+            : CompletableFuture.completedStage(Optional.empty());
+    return session
+        .thenCompose(own -> call.tasks().claims().claimable(kinds(call), capabilities(call), own))
+        .thenCompose(
+            tasks -> {
+              ObjectNode json = JsonResponses.object();
+              write(tasks.ready(), json.putArray("ready"));
+              json.put("more", tasks.moreReady());
+              write(tasks.held(), json.putArray("yours"));
+              if (tasks.moreHeld()) {
+                json.put("moreYours", true);
+              }
+              return tasks.ready().isEmpty()
+                  ? withOtherKinds(call, json)
+                  : CompletableFuture.completedStage(json);
+            });
+  }
+
+  /**
+   * Names the kinds of tasks that are ready for other workers, so that an empty list misleads
+   * nobody.
+   */
+  private static CompletionStage<ObjectNode> withOtherKinds(ToolCall call, ObjectNode json) {
+    return call.tasks()
+        .claims()
+        .ready(Set.of(), Optional.empty())
+        .thenApply(
+            tasks -> {
+              Set<String> kinds =
+                  new TreeSet<>(tasks.ready().stream().map(TaskClaims.Preview::kind).toList());
+              return kinds.isEmpty()
+                  ? json
+                  : json.put(
+                      "note",
+                      "tasks of the kinds %s are ready for others; to see them, give their 'kinds' and the 'capabilities' that they need"
+                          .formatted(kinds));
+            });
+  }
+
+  private static void write(List<TaskClaims.Preview> tasks, ArrayNode json) {
+    tasks.forEach(
+        task ->
+            json.addObject()
+                .put("id", task.id())
+                .put("kind", task.kind())
+                .put("priority", task.priority())
+                .put("preview", task.payload().asUtf8()));
+  }
+
+  static CompletionStage<ObjectNode> claim(ToolCall call) {
+    return call.session()
+        .thenCompose(
+            session ->
+                call.text("id").isPresent()
+                    ? fetch(call, session, TaskTools.id(call))
+                    : claimNext(call, session))
+        .thenCompose(
+            tasks -> {
+              ObjectNode json = JsonResponses.object().put("claimed", !tasks.isEmpty());
+              return tasks.isEmpty()
+                  ? whyNone(call, kinds(call)).thenApply(why -> json.put("why", why))
+                  : CompletableFuture.completedStage(
+                      json.<ObjectNode>set("task", TaskJson.writeClaimed(tasks).get(0)));
+            });
+  }
+
+  /**
+   * Claims the oldest task that a decision has assigned to the agent, or else the next ready one.
+   */
+  private static CompletionStage<List<TaskClaims.Claimed>> claimNext(
+      ToolCall call, String session) {
+    return call.swarm()
+        .updateAssignedTasks(call.name(), UnaryOperator.identity())
+        .thenCompose(
+            assigned ->
+                assigned.ids().isEmpty()
+                    ? request(call, session, Optional.empty())
+                    : fetch(call, session, assigned.ids().get(0))
+                        .thenCompose(
+                            tasks ->
+                                tasks.isEmpty()
+                                    ? claimNext(call, session)
+                                    : CompletableFuture.completedStage(tasks)));
+  }
+
+  /** Claims a task by its id, and then removes the id from the agent's assigned tasks. */
+  private static CompletionStage<List<TaskClaims.Claimed>> fetch(
+      ToolCall call, String session, String id) {
+    return request(call, session, Optional.of(id))
+        .thenCompose(
+            tasks ->
+                call.swarm()
+                    .updateAssignedTasks(call.name(), it -> it.without(id))
+                    .thenApply(rest -> tasks));
+  }
+
+  private static CompletionStage<List<TaskClaims.Claimed>> request(
+      ToolCall call, String session, Optional<String> id) {
+    return call.tasks()
+        .claims()
+        .claim(
+            new TaskClaims.Claim(
+                call.name(),
+                kinds(call),
+                capabilities(call),
+                id,
+                1,
+                call.waitTime(),
+                call.agent.lease(),
+                Optional.of(session)));
+  }
+
+  private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
+    if (call.text("id").isEmpty()) {
+      return CompletableFuture.completedStage(
+          "no task of the kinds %s is ready for you; call again with 'wait', or see task_ready"
+              .formatted(kinds));
+    }
+    return call.tasks()
+        .get(TaskTools.id(call))
+        .thenApply(
+            task ->
+                switch (task.status()) {
+                  case QUEUED -> "the task is not ready: " + task.why().orElse("it waits");
+                  case AWARDED, RUNNING ->
+                      "'%s' has the task; choose another one".formatted(task.peer().orElseThrow());
+                  default -> "the task has ended as " + task.status().text();
+                });
+  }
+
+  static CompletionStage<ObjectNode> progress(ToolCall call) {
+    String id = TaskTools.id(call);
+    long token = JsonFields.number(call.arguments, "token").orElseThrow();
+    Optional<String> note = call.text("progress");
+    return call.agent
+        .caller()
+        .checkHolds(call.tasks(), id, token)
+        .thenCompose(held -> call.tasks().claims().renew(id, token, note))
+        .thenApply(TaskJson::write);
+  }
+
+  static CompletionStage<ObjectNode> complete(ToolCall call) {
+    String id = TaskTools.id(call);
+    long token = JsonFields.number(call.arguments, "token").orElseThrow();
+    Optional<Bytes> result = call.content("result");
+    Optional<String> error = call.text("error");
+    if (result.isPresent() == error.isPresent()) {
+      throw Problem.invalid("give either 'result', or 'error' if you could not do the task");
+    }
+    TaskClaims claims = call.tasks().claims();
+    return call.agent
+        .caller()
+        .checkHolds(call.tasks(), id, token)
+        .thenCompose(
+            held ->
+                error.isPresent()
+                    ? claims.fail(id, token, error.get())
+                    : claims.complete(id, token, result.get().toArray()))
+        .thenApply(TaskJson::write);
+  }
+}
