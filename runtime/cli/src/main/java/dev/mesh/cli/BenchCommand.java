@@ -3,6 +3,7 @@ package dev.mesh.cli;
 import dev.mesh.cli.bench.BenchGossipCommand;
 import dev.mesh.cli.bench.BenchJournalCommand;
 import dev.mesh.cli.bench.BenchLocksCommand;
+import dev.mesh.cli.bench.BenchMemoryCommand;
 import dev.mesh.cli.bench.BenchPbftCommand;
 import dev.mesh.cli.bench.BenchRaftCommand;
 import dev.mesh.cli.bench.BenchRestartCommand;
@@ -17,13 +18,14 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     description = "Measure a part of the mesh on this machine.",
-    synopsisSubcommandLabel = "(journal | raft | pbft | tasks | locks | restart | gossip)",
+    synopsisSubcommandLabel = "(journal | raft | pbft | tasks | locks | memory | restart | gossip)",
     subcommands = {
       BenchJournalCommand.class,
       BenchRaftCommand.class,
       BenchPbftCommand.class,
       BenchTasksCommand.class,
       BenchLocksCommand.class,
+      BenchMemoryCommand.class,
       BenchRestartCommand.class,
       BenchGossipCommand.class,
       BenchPeerCommand.class
@@ -35,6 +37,6 @@ final class BenchCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "name a benchmark: journal, raft, pbft, tasks, locks, restart or gossip");
+        "name a benchmark: journal, raft, pbft, tasks, locks, memory, restart or gossip");
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.cli;
 
 import dev.mesh.Mesh;
 import dev.mesh.cli.bench.BenchCounter;
+import dev.mesh.cli.bench.BenchMemoryCommand;
 import dev.mesh.cli.bench.BenchServer;
 import dev.mesh.cli.client.Console;
 import dev.mesh.lock.Session;
@@ -27,13 +28,14 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The peer process started by {@code mesh bench raft}, {@code tasks} and {@code locks}. It runs
- * like {@code mesh up}, and serves the benchmark's client with a {@link BenchServer}, as an
- * embedding application would.
+ * The peer process started by {@code mesh bench raft}, {@code tasks}, {@code locks} and {@code
+ * memory}. It runs like {@code mesh up}, and serves the benchmark's client with a {@link
+ * BenchServer}, as an embedding application would.
  */
 @Command(name = "peer", hidden = true, description = "A peer for mesh bench.")
 final class BenchPeerCommand extends UpCommand {
@@ -57,6 +59,9 @@ final class BenchPeerCommand extends UpCommand {
       description =
           "For each request, run a task with N durable steps instead of incrementing the counter.")
   private Integer taskSteps;
+
+  @Option(names = "--puts", description = "For each request, write a value to the shared memory.")
+  private boolean puts;
 
   private enum LockUse {
     SEPARATE,
@@ -101,6 +106,9 @@ final class BenchPeerCommand extends UpCommand {
               ? lockOnce(mesh, idle)
               : mesh.session().thenApply(createsTheGroup -> BenchServer.FAILED);
     }
+    if (puts) {
+      return puts(mesh);
+    }
     return taskSteps == null ? commands(counter) : tasks(mesh, taskSteps);
   }
 
@@ -133,6 +141,15 @@ final class BenchPeerCommand extends UpCommand {
         counter.isLeader()
             ? counter.propose(command).thenApply(answer -> (Long) BenchCounter.read(answer))
             : CompletableFuture.failedStage(new IllegalStateException("another peer leads"));
+  }
+
+  private static BenchServer.Service puts(Mesh mesh) {
+    AtomicLong sent = new AtomicLong();
+    return value -> {
+      long number = sent.getAndIncrement();
+      return mesh.memory(BenchMemoryCommand.namespace(number))
+          .put(BenchMemoryCommand.key(number), value.toArray());
+    };
   }
 
   /** Submits a task for each request, with a handler whose steps do nothing. */

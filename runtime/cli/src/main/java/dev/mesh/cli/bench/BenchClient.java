@@ -13,38 +13,33 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.Histogram;
+import java.util.function.IntSupplier;
 
 /**
  * Sends commands to a {@link BenchServer} in a closed loop over one connection: each answer
  * triggers the next command. Used by one thread. Only the connection's event loop accesses the
  * counters.
  */
-final class BenchClient implements AutoCloseable {
-  private static final int SIGNIFICANT_DIGITS = 3;
-
-  /** The measurements between two calls of {@link #take}. */
-  record Counted(
-      long operations, long errors, long lastCounter, double seconds, Latencies latencies) {
-    double perSecond() {
-      return operations / seconds;
-    }
-  }
-
+final class BenchClient implements BenchLoad {
   private final EventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
           1, new DefaultThreadFactory("bench-client", true), NioIoHandler.newFactory());
   private final byte[] payload;
   private final long[] sentAt;
-  private final Histogram nanos = new Histogram(SIGNIFICANT_DIGITS);
+  private final IntSupplier port;
+  private final Tally tally;
   private final Channel channel;
-  private long operations;
-  private long errors;
   private long lastCounter;
-  private long takenAt = System.nanoTime();
 
-  /** Connects and keeps {@code outstanding} commands in flight from then on. */
-  BenchClient(int port, int outstanding, int payloadBytes) {
+  /**
+   * Connects and keeps {@code outstanding} commands in flight from then on.
+   *
+   * @param port the supplier of the {@link BenchServer}'s port; it is called again after errors
+   */
+  BenchClient(IntSupplier port, int outstanding, int payloadBytes) {
+    this.port = port;
+    int serving = port.getAsInt();
+    tally = new Tally(); // the wait for the port is not part of the load
     payload = new byte[payloadBytes];
     sentAt = new long[outstanding];
     channel =
@@ -53,7 +48,7 @@ final class BenchClient implements AutoCloseable {
             .channel(NioSocketChannel.class)
             .option(ChannelOption.TCP_NODELAY, true)
             .handler(new Loop())
-            .connect("127.0.0.1", port)
+            .connect("127.0.0.1", serving)
             .syncUninterruptibly()
             .channel();
   }
@@ -82,10 +77,9 @@ final class BenchClient implements AutoCloseable {
     private void handleAnswer(ChannelHandlerContext context, int number, long counter) {
       long now = System.nanoTime();
       if (counter == BenchServer.FAILED) {
-        errors++;
+        tally.addError();
       } else {
-        operations++;
-        nanos.recordValue(now - sentAt[number]);
+        tally.addOperation(now - sentAt[number]);
         lastCounter = Math.max(lastCounter, counter);
       }
       send(context, number, now);
@@ -100,25 +94,19 @@ final class BenchClient implements AutoCloseable {
     }
   }
 
-  /** Returns the measurements since the last call, or since the start, and resets them. */
-  Counted take() {
-    return channel.eventLoop().submit(this::takeOnLoop).syncUninterruptibly().getNow();
+  @Override
+  public Counted take() {
+    return channel.eventLoop().submit(() -> tally.take(lastCounter)).syncUninterruptibly().getNow();
   }
 
-  private Counted takeOnLoop() {
-    long now = System.nanoTime();
-    Counted counted =
-        new Counted(operations, errors, lastCounter, (now - takenAt) / 1e9, Latencies.of(nanos));
-    operations = 0;
-    errors = 0;
-    nanos.reset();
-    takenAt = now;
-    return counted;
+  @Override
+  public BenchLoad recover() {
+    close();
+    return new BenchClient(port, sentAt.length, payload.length);
   }
 
   @Override
   public void close() {
-    channel.close().awaitUninterruptibly();
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
   }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.Callable;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -40,6 +41,7 @@ public final class BenchGossipCommand implements Callable<Integer> {
   private static final int ZONES = 3;
 
   @Spec private CommandSpec spec;
+  @Mixin NoHttpOption noHttp;
 
   @Option(
       names = "--peers",

@@ -21,35 +21,42 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = "Measure persistent actors on the local journal, each with one event in flight.")
 public final class BenchJournalCommand implements Callable<Integer> {
-  private static final Duration WARM_UP = Duration.ofSeconds(3);
-
   @Spec private CommandSpec spec;
   @Mixin private BenchOptions options;
+  @Mixin NoHttpOption noHttp;
 
   @Override
   public Integer call() {
     options.check(spec);
     Path folder = Folders.createTemporary("bench");
     try {
-      JournalBench.run(folder, options.outstanding, options.payload, WARM_UP);
+      BenchReport report =
+          new BenchReport(Console.of(spec), "journal", false, options, "fsync on one disk");
+      Counted first = counted(run(folder, SteadyRun.FIRST));
+      report.printFirst(first);
+      Duration warmUp = options.warmUp.orElse(SteadyRun.FIRST);
+      if (!warmUp.equals(SteadyRun.FIRST)) {
+        run(folder, warmUp.minus(SteadyRun.FIRST));
+      }
       long busyBefore = processorNanos();
-      JournalBench.Result result =
-          JournalBench.run(folder, options.outstanding, options.payload, options.duration());
+      JournalBench.Result result = run(folder, options.duration());
       long busy = processorNanos() - busyBefore;
-      new BenchResult(
-              "journal",
-              options,
-              result.operations(),
-              result.seconds(),
-              Latencies.of(result.latencies()),
-              "fsync on one disk",
-              0,
-              costs(result, busy))
-          .print(Console.of(spec));
+      report.print(
+          new SteadyRun.Outcome(
+              new SteadyRun.WarmUp(first, warmUp), counted(result), 0, costs(result, busy)));
       return ExitCode.DONE;
     } finally {
       Folders.delete(folder);
     }
+  }
+
+  private JournalBench.Result run(Path folder, Duration duration) {
+    return JournalBench.run(folder, options.outstanding, options.payload, duration);
+  }
+
+  private static Counted counted(JournalBench.Result result) {
+    return new Counted(
+        result.operations(), 0, 0, result.seconds(), Latencies.of(result.latencies()));
   }
 
   private static Map<String, Double> costs(JournalBench.Result result, long busyNanos) {

@@ -1,7 +1,7 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.ExitCode;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,27 +33,40 @@ public final class BenchLocksCommand implements Callable<Integer> {
       description = "Send requests to a follower of the lock group instead of its leader.")
   private boolean follower;
 
+  @Option(names = "--http", description = HttpRun.OPTION)
+  private boolean http;
+
   @Override
   public Integer call() {
     options.check(spec);
+    if (http && follower) {
+      throw CliException.wrongUsage(
+          "--http spreads the clients over all peers; leave out --http or --follower");
+    }
     options.payload = 1; // an empty request would ask for the number of fsyncs
+    String durability = "grant and release each on disk at a majority of " + BenchMesh.REPLICAS;
+    BenchReport report = new BenchReport(Console.of(spec), "locks", http, options, durability);
+    if (http) {
+      return new HttpRun(report, false)
+          .measure(
+              client -> new HttpScripts.Locks("bench-" + (contended ? 0 : client)),
+              outcome -> print(outcome, report));
+    }
     String use = contended ? "CONTENDED" : "SEPARATE";
     String role = follower ? "FOLLOWER" : "LEADER";
     try (BenchMesh mesh = new BenchMesh(false, "", "--locks", use, "--lock-role", role)) {
       mesh.start();
       SteadyRun.Outcome outcome =
-          new SteadyRun(mesh, () -> mesh.awaitPort(mesh.awaitServingPeer()), options.payload)
-              .measure(options.outstanding, options.duration());
-      if (contended) {
-        outcome.costs().put("handOverMicros", 1e6 / outcome.counted().perSecond());
-      }
-      outcome
-          .result(
-              "locks",
-              options,
-              "grant and release each on disk at a majority of " + BenchMesh.REPLICAS)
-          .print(Console.of(spec));
-      return outcome.counted().errors() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+          mesh.measure(() -> mesh.awaitPort(mesh.awaitServingPeer()), report);
+      print(outcome, report);
+      return outcome.exitCode();
     }
+  }
+
+  private void print(SteadyRun.Outcome outcome, BenchReport report) {
+    if (contended) {
+      outcome.costs().put("handOverMicros", 1e6 / outcome.counted().perSecond());
+    }
+    report.print(outcome);
   }
 }

@@ -24,6 +24,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.IntSupplier;
 
 /**
  * The peers of a benchmark, each in a separate process. Gives access to each peer's {@link
@@ -31,8 +32,9 @@ import java.util.OptionalInt;
  */
 final class BenchMesh implements AutoCloseable {
   static final int REPLICAS = 3;
+  static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
-  private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration MAX_WARM_UP = Duration.ofMinutes(2);
   private static final int CONNECT_MILLIS = 200;
   private static final int ANSWER_MILLIS = 2000;
   private static final long POLL_MILLIS = 20;
@@ -41,7 +43,7 @@ final class BenchMesh implements AutoCloseable {
    * Turns the execution log off, because logging a task's start costs as much as running a small
    * task.
    */
-  private static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
+  static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
 
   /** Each peer writes the port of its {@link BenchServer} to a file in this folder. */
   private final Path ports;
@@ -79,7 +81,7 @@ final class BenchMesh implements AutoCloseable {
     mesh.onSignal(mesh::stop);
   }
 
-  private static Path makeKeys(Path folder) {
+  static Path makeKeys(Path folder) {
     KeyFolder keys = new KeyFolder(folder);
     try {
       keys.init();
@@ -114,6 +116,24 @@ final class BenchMesh implements AutoCloseable {
       Pause.millis(POLL_MILLIS);
     }
     return port(peer).getAsInt();
+  }
+
+  /** Loads the {@link BenchServer} at a port, and prints the first seconds when they are over. */
+  SteadyRun.Outcome measure(IntSupplier port, BenchReport report) {
+    BenchOptions options = report.options();
+    return run(port, options.outstanding, options.payload)
+        .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
+  }
+
+  /** Loads the {@link BenchServer} at a port until the peers are warm. */
+  void warmUp(IntSupplier port, int outstanding, BenchOptions options) {
+    run(port, outstanding, options.payload).warmUp(options.warmUp(MAX_WARM_UP));
+  }
+
+  private SteadyRun run(IntSupplier port, int outstanding, int payloadBytes) {
+    return new SteadyRun(
+        new BenchClient(port, outstanding, payloadBytes),
+        new SteadyRun.Usage(mesh::processorTime, this::syncs));
   }
 
   LocalMesh peers() {
@@ -157,7 +177,7 @@ final class BenchMesh implements AutoCloseable {
   }
 
   /** Returns the number of fsyncs that all peers have done so far. */
-  long syncs() {
+  private long syncs() {
     long all = 0;
     for (int peer = 0; peer < mesh.size(); peer++) {
       all += send(port(peer).orElseThrow(), new byte[0]);

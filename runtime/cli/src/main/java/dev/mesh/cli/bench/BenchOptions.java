@@ -1,14 +1,17 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.client.DurationConverter;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /** The options of benchmarks that measure operations per second. */
 final class BenchOptions {
+  static final int MAX_PAYLOAD = 100_000;
+
   private static final int MAX_OUTSTANDING = 10_000;
-  private static final int MAX_PAYLOAD = 100_000;
   private static final int MAX_SECONDS = 600;
 
   @Option(
@@ -32,6 +35,14 @@ final class BenchOptions {
       description = "How long to measure after the warm-up (8).")
   int seconds;
 
+  @Option(
+      names = "--warm-up",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description =
+          "How long to warm up, 10s to 10m (until the results stop improving; at most 2m, or 30s over HTTP).")
+  Optional<Duration> warmUp = Optional.empty();
+
   @Option(names = "--json", description = "Print the results as a JSON object.")
   boolean json;
 
@@ -40,6 +51,19 @@ final class BenchOptions {
     checkRange(spec, "--outstanding", outstanding, 1, MAX_OUTSTANDING);
     checkRange(spec, "--payload", payload, 0, MAX_PAYLOAD);
     checkRange(spec, "--seconds", seconds, 1, MAX_SECONDS);
+    Duration chosen = warmUp.orElse(SteadyRun.FIRST);
+    if (chosen.compareTo(SteadyRun.FIRST) < 0
+        || chosen.compareTo(Duration.ofSeconds(MAX_SECONDS)) > 0) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--warm-up %s is not in 10s to 10m"
+              .formatted(spec.findOption("--warm-up").stringValues().get(0)));
+    }
+  }
+
+  /** Returns the bounds of the warm-up: the user's duration, or else up to {@code max}. */
+  SteadyRun.Bounds warmUp(Duration max) {
+    return new SteadyRun.Bounds(warmUp.orElse(SteadyRun.FIRST), warmUp.orElse(max));
   }
 
   Duration duration() {

@@ -53,6 +53,7 @@ public final class BenchPbftCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec;
   @Mixin private BenchOptions options;
+  @Mixin NoHttpOption noHttp;
 
   @Option(
       names = "--failover",
@@ -120,20 +121,18 @@ public final class BenchPbftCommand implements Callable<Integer> {
             counter.loop(),
             body -> counter.propose(body).thenApply(BenchCounter::read),
             () -> store.stats().syncs());
-    SteadyRun run = new SteadyRun(mesh, server::port, options.payload);
     if (failover) {
-      run.warmUp(options.outstanding);
+      mesh.warmUp(server::port, options.outstanding, options);
       List<Long> millis =
           IntStream.range(0, KILLS).mapToObj(kill -> killPrimary(mesh, counter)).toList();
       print(millis, settings.viewChangeTimeout(), console);
       return ExitCode.DONE;
     }
-    SteadyRun.Outcome outcome = run.measure(options.outstanding, options.duration());
-    outcome
-        .result(
-            "pbft", options, "each request signed, checked at every replica, and on disk at 3 of 4")
-        .print(console);
-    return outcome.counted().errors() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+    String durability = "each request signed, checked at every replica, and on disk at 3 of 4";
+    BenchReport report = new BenchReport(console, "pbft", false, options, durability);
+    SteadyRun.Outcome outcome = mesh.measure(server::port, report);
+    report.print(outcome);
+    return outcome.exitCode();
   }
 
   private static long killPrimary(BenchMesh mesh, Replicated counter) {

@@ -1,13 +1,11 @@
 package dev.mesh.cli.bench;
 
-import dev.mesh.cli.bench.BenchClient.Counted;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,6 +35,7 @@ public final class BenchRaftCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec;
   @Mixin private BenchOptions options;
+  @Mixin NoHttpOption noHttp;
 
   @Option(
       names = "--failover",
@@ -60,14 +59,15 @@ public final class BenchRaftCommand implements Callable<Integer> {
   }
 
   private int measure(BenchMesh mesh) {
-    SteadyRun.Outcome outcome = run(mesh).measure(options.outstanding, options.duration());
-    print(outcome.counted(), outcome.costs());
+    String durability = "fsync at a majority of " + BenchMesh.REPLICAS;
+    BenchReport report = new BenchReport(Console.of(spec), "raft", false, options, durability);
+    SteadyRun.Outcome outcome = mesh.measure(() -> leaderPort(mesh), report);
+    report.print(outcome);
     return allApplied(outcome.counterBefore(), outcome.counted()) ? ExitCode.DONE : ExitCode.FAILED;
   }
 
-  private SteadyRun run(BenchMesh mesh) {
-    return new SteadyRun(
-        mesh, () -> mesh.port(mesh.awaitServingPeer()).orElseThrow(), options.payload);
+  private static int leaderPort(BenchMesh mesh) {
+    return mesh.port(mesh.awaitServingPeer()).orElseThrow();
   }
 
   /** Checks that the state machine applied each acknowledged command exactly once. */
@@ -80,21 +80,8 @@ public final class BenchRaftCommand implements Callable<Integer> {
     return applied == counted.operations();
   }
 
-  private void print(Counted counted, Map<String, Double> costs) {
-    new BenchResult(
-            "raft",
-            options,
-            counted.operations(),
-            counted.seconds(),
-            counted.latencies(),
-            "fsync at a majority of " + BenchMesh.REPLICAS,
-            counted.errors(),
-            costs)
-        .print(Console.of(spec));
-  }
-
   private int failover(BenchMesh mesh) {
-    run(mesh).warmUp(FAILOVER_WARM_UP_OUTSTANDING);
+    mesh.warmUp(() -> leaderPort(mesh), FAILOVER_WARM_UP_OUTSTANDING, options);
     List<Long> millis = new ArrayList<>();
     for (int kill = 0; kill < KILLS; kill++) {
       int leader = mesh.awaitServingPeer();

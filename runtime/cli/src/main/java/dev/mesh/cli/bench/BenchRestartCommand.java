@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -38,6 +39,7 @@ public final class BenchRestartCommand implements Callable<Integer> {
   private static final double MILLIS_PER_SECOND = 1e3;
 
   @Spec private CommandSpec spec;
+  @Mixin NoHttpOption noHttp;
 
   @Option(
       names = "--rounds",

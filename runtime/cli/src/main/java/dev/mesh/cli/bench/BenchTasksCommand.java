@@ -1,11 +1,11 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.protocols.tasks.ledger.Steps;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +28,6 @@ import picocli.CommandLine.Spec;
 public final class BenchTasksCommand implements Callable<Integer> {
   private static final int PEERS = 3;
   private static final int RUNS = 5;
-  private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
   /**
    * The number of task slots of each peer. One peer can run all tasks of a {@link FailoverRun}, so
@@ -65,13 +64,21 @@ public final class BenchTasksCommand implements Callable<Integer> {
 
   @Mixin private BenchOptions options;
 
-  @Option(names = "--secure", description = "Use mutual TLS between the peers.")
+  @Option(names = "--http", description = HttpRun.OPTION)
+  private boolean http;
+
+  @Option(names = "--secure", description = "Use mutual TLS between the peers, and for HTTP.")
   private boolean secure;
 
   @Override
   public Integer call() {
     if (!failover) {
       return measureRate();
+    }
+    if (http || options.warmUp.isPresent()) {
+      throw CliException.wrongUsage(
+          "--failover does not support %s; leave one of them out"
+              .formatted(http ? "--http" : "--warm-up"));
     }
     String fast = LocalMesh.projectFolder().resolve("config/fast.conf").toString();
     LocalMesh mesh =
@@ -84,7 +91,7 @@ public final class BenchTasksCommand implements Callable<Integer> {
     mesh.onSignal(mesh::stop);
     try {
       mesh.startAll();
-      mesh.awaitReady(READY_TIMEOUT);
+      mesh.awaitReady(BenchMesh.READY_TIMEOUT);
       return measure(mesh);
     } finally {
       mesh.killAll();
@@ -92,21 +99,27 @@ public final class BenchTasksCommand implements Callable<Integer> {
     }
   }
 
-  /** Measures the rate of tasks that are submitted at one peer and run at all three. */
+  /** Measures the rate of tasks that run at all three peers. The Java API submits at one peer. */
   private int measureRate() {
     options.check(spec);
     BenchOptions.checkRange(spec, "--steps", steps, 0, Steps.MAX);
+    if (http && steps > 0) {
+      throw CliException.wrongUsage(
+          "--http runs echo tasks, which have no steps; leave out --http or --steps " + steps);
+    }
+    String durability = "task and result each on disk at a majority of " + BenchMesh.REPLICAS;
+    BenchReport report = new BenchReport(Console.of(spec), "tasks", http, options, durability);
+    if (http) {
+      return new HttpRun(report, secure)
+          .measure(
+              client -> new HttpScripts.Tasks(client, options.payload, HttpScripts.WAIT),
+              report::print);
+    }
     try (BenchMesh mesh = new BenchMesh(secure, "", "--task-steps", Integer.toString(steps))) {
       mesh.start();
-      SteadyRun run = new SteadyRun(mesh, () -> mesh.awaitPort(0), options.payload);
-      SteadyRun.Outcome outcome = run.measure(options.outstanding, options.duration());
-      outcome
-          .result(
-              "tasks",
-              options,
-              "task and result each on disk at a majority of " + BenchMesh.REPLICAS)
-          .print(Console.of(spec));
-      return outcome.counted().errors() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+      SteadyRun.Outcome outcome = mesh.measure(() -> mesh.awaitPort(0), report);
+      report.print(outcome);
+      return outcome.exitCode();
     }
   }
 

@@ -26,6 +26,12 @@ final class Latencies {
     return new Latencies(nanos.copy());
   }
 
+  Latencies plus(Latencies other) {
+    Histogram both = nanos.copy();
+    both.add(other.nanos);
+    return new Latencies(both);
+  }
+
   double percentileMillis(double fraction) {
     return nanos.getValueAtPercentile(fraction * PERCENT) / NANOS_PER_MILLI;
   }

@@ -1,93 +1,132 @@
 package dev.mesh.cli.bench;
 
-import dev.mesh.cli.bench.BenchClient.Counted;
+import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.IntSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
-/** Measures peers after a warm-up, because a JVM reaches full speed only after JIT compilation. */
+/**
+ * Measures a load twice: in its first seconds, and after a warm-up, because a JVM reaches full
+ * speed only after JIT compilation. The first seconds are part of the warm-up.
+ */
 final class SteadyRun {
-  private static final int STEP_SECONDS = 5;
-  private static final int MAX_STEPS = 24;
+  static final Duration FIRST = Duration.ofSeconds(10);
+
+  private static final Duration STEP = FIRST.dividedBy(2);
 
   /**
    * The peers are warm after this many consecutive warm-up steps without an improvement. An
    * improvement means that the throughput or the 99th-percentile latency got better by the factor
-   * {@link #BETTER}.
+   * {@link #BETTER}. The rule looks only at the results, so it fits any choice of compilers.
    */
   private static final int STEADY_STEPS = 3;
 
   private static final double BETTER = 1.05;
   private static final double TAIL = 0.99;
 
-  /** The client's measurements, and the resources that the peers used during the run. */
-  record Outcome(Counted counted, long counterBefore, Map<String, Double> costs) {
-    BenchResult result(String bench, BenchOptions options, String durability) {
-      return new BenchResult(
-          bench,
-          options,
-          counted.operations(),
-          counted.seconds(),
-          counted.latencies(),
-          durability,
-          counted.errors(),
-          costs);
-    }
-  }
-
-  private final BenchMesh mesh;
-  private final IntSupplier port;
-  private final int payloadBytes;
+  /** The bounds of a warm-up. Between them, the warm-up ends as soon as the peers are warm. */
+  record Bounds(Duration min, Duration max) {}
 
   /**
-   * @param port the supplier of the {@link BenchServer}'s port; it is called again after errors
+   * The result of a warm-up.
+   *
+   * @param first the measurements of the {@link #FIRST} seconds
    */
-  SteadyRun(BenchMesh mesh, IntSupplier port, int payloadBytes) {
-    this.mesh = mesh;
-    this.port = port;
-    this.payloadBytes = payloadBytes;
-  }
+  record WarmUp(Counted first, Duration duration) {}
 
-  /** Warms the peers up, and returns the number of warm-up steps. */
-  int warmUp(int outstanding) {
-    Warm warm = warm(outstanding);
-    warm.client().close();
-    return warm.steps();
-  }
-
-  Outcome measure(int outstanding, Duration duration) {
-    Warm warm = warm(outstanding);
-    try (BenchClient client = warm.client()) {
-      Duration busyBefore = mesh.peers().processorTime();
-      long syncsBefore = mesh.syncs();
-      long counterBefore = client.take().lastCounter();
-      Pause.millis(duration.toMillis());
-      Counted counted = client.take();
-      Duration busy = mesh.peers().processorTime().minus(busyBefore);
-      Map<String, Double> costs = new LinkedHashMap<>();
-      costs.put("fsyncsPerSecond", (mesh.syncs() - syncsBefore) / counted.seconds());
-      costs.put("serverCpuMicrosPerOp", busy.toNanos() / 1e3 / counted.operations());
-      costs.put("warmUpSeconds", (double) warm.steps() * STEP_SECONDS);
-      return new Outcome(counted, counterBefore, costs);
+  /** The load's measurements, and the resources that were used after the warm-up. */
+  record Outcome(WarmUp warmUp, Counted counted, long counterBefore, Map<String, Double> costs) {
+    int exitCode() {
+      return counted.errors() == 0 && counted.operations() > 0 ? ExitCode.DONE : ExitCode.FAILED;
     }
   }
 
-  /** The result of a warm-up: the connected client, and the number of steps taken. */
-  private record Warm(BenchClient client, int steps) {}
+  /** The processor time and the number of fsyncs that all peers have used so far. */
+  record Usage(Supplier<Duration> processorTime, LongSupplier syncs) {}
 
-  private Warm warm(int outstanding) {
-    BenchClient client = connect(outstanding);
-    double bestRate = 0;
-    double bestTail = Double.MAX_VALUE;
-    int steadyFor = 0;
-    for (int step = 1; ; step++) {
-      Pause.millis(Duration.ofSeconds(STEP_SECONDS).toMillis());
-      Counted counted = client.take();
-      if (counted.errors() > 0) { // another peer has become the leader
-        client.close();
-        client = connect(outstanding);
+  private final Usage usage;
+  private final Consumer<Duration> pause;
+  private BenchLoad load;
+
+  /** Takes over a load that has just started. Each run is used once, and closes its load. */
+  SteadyRun(BenchLoad load, Usage usage) {
+    this(load, usage, duration -> Pause.millis(duration.toMillis()));
+  }
+
+  SteadyRun(BenchLoad load, Usage usage, Consumer<Duration> pause) {
+    this.load = load;
+    this.usage = usage;
+    this.pause = pause;
+  }
+
+  /** Only warms the peers up. */
+  void warmUp(Bounds bounds) {
+    try {
+      warm(bounds, first -> {});
+    } finally {
+      load.close();
+    }
+  }
+
+  /** Measures the load, and gives the first seconds to {@code onFirst} as soon as they are over. */
+  Outcome measure(Bounds bounds, Duration duration, Consumer<Counted> onFirst) {
+    try {
+      WarmUp warmUp = warm(bounds, onFirst);
+      long syncsBefore = usage.syncs().getAsLong();
+      Duration busyBefore = usage.processorTime().get();
+      long counterBefore = load.take().lastCounter();
+      pause.accept(duration);
+      Counted counted = load.take();
+      Duration busy = usage.processorTime().get().minus(busyBefore);
+      Map<String, Double> costs = new LinkedHashMap<>();
+      costs.put("fsyncsPerSecond", (usage.syncs().getAsLong() - syncsBefore) / counted.seconds());
+      costs.put("serverCpuMicrosPerOp", busy.toNanos() / 1e3 / counted.operations());
+      return new Outcome(warmUp, counted, counterBefore, costs);
+    } finally {
+      load.close();
+    }
+  }
+
+  private WarmUp warm(Bounds bounds, Consumer<Counted> onFirst) {
+    Trend trend = new Trend();
+    Counted first = step(STEP, trend).plus(step(STEP, trend));
+    onFirst.accept(first);
+    Duration elapsed = FIRST;
+    while (true) {
+      Duration left = (trend.isSteady() ? bounds.min() : bounds.max()).minus(elapsed);
+      if (left.isNegative() || left.isZero()) {
+        return new WarmUp(first, elapsed);
+      }
+      Duration next = left.compareTo(STEP) < 0 ? left : STEP;
+      step(next, trend);
+      elapsed = elapsed.plus(next);
+    }
+  }
+
+  private Counted step(Duration duration, Trend trend) {
+    pause.accept(duration);
+    Counted counted = load.take();
+    if (counted.errors() > 0) {
+      load = load.recover();
+    }
+    trend.add(counted);
+    return counted;
+  }
+
+  /** The best results of a warm-up so far, and the number of steps since the last improvement. */
+  private static final class Trend {
+    private double bestRate;
+    private double bestTail = Double.MAX_VALUE;
+    private int steadyFor;
+
+    void add(Counted counted) {
+      if (counted.operations() == 0) { // peers that answer nothing are not warm
+        steadyFor = 0;
+        return;
       }
       double rate = counted.perSecond();
       double tail = counted.latencies().percentileMillis(TAIL);
@@ -95,13 +134,10 @@ final class SteadyRun {
       steadyFor = better ? 0 : steadyFor + 1;
       bestRate = Math.max(bestRate, rate);
       bestTail = Math.min(bestTail, tail);
-      if (steadyFor == STEADY_STEPS || step == MAX_STEPS) {
-        return new Warm(client, step);
-      }
     }
-  }
 
-  private BenchClient connect(int outstanding) {
-    return new BenchClient(port.getAsInt(), outstanding, payloadBytes);
+    boolean isSteady() {
+      return steadyFor >= STEADY_STEPS;
+    }
   }
 }

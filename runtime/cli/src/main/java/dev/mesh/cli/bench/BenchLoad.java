@@ -1,0 +1,15 @@
+package dev.mesh.cli.bench;
+
+/** A closed loop of requests: each answer triggers the next request, until the load is closed. */
+interface BenchLoad extends AutoCloseable {
+  /** Returns the measurements since the last call, or since the start, and resets them. */
+  Counted take();
+
+  /** Returns the load that continues after errors, for example at a new leader. */
+  default BenchLoad recover() {
+    return this;
+  }
+
+  @Override
+  void close();
+}

@@ -1,0 +1,32 @@
+package dev.mesh.cli.bench;
+
+import org.HdrHistogram.Histogram;
+
+/** The running counts of a {@link BenchLoad}. Not thread-safe. */
+final class Tally {
+  private static final int SIGNIFICANT_DIGITS = 3;
+
+  private final Histogram nanos = new Histogram(SIGNIFICANT_DIGITS);
+  private long errors;
+  private long takenAtNanos = System.nanoTime();
+
+  void addOperation(long latencyNanos) {
+    nanos.recordValue(latencyNanos);
+  }
+
+  void addError() {
+    errors++;
+  }
+
+  /** Returns the counts since the last call, or since the start, and resets them. */
+  Counted take(long lastCounter) {
+    long now = System.nanoTime();
+    double seconds = (now - takenAtNanos) / 1e9;
+    Counted counted =
+        new Counted(nanos.getTotalCount(), errors, lastCounter, seconds, Latencies.of(nanos));
+    errors = 0;
+    nanos.reset();
+    takenAtNanos = now;
+    return counted;
+  }
+}

@@ -1,0 +1,155 @@
+package dev.mesh.cli.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.cli.Main;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.Pause;
+import dev.mesh.http.FakePeer;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.Task;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Timeout(30)
+class HttpLoadTest {
+  private static HttpScript tasks(int client) {
+    return new HttpScripts.Tasks(client, 16, Duration.ofSeconds(5));
+  }
+
+  private static HttpLoad load(List<HttpScript> scripts, FakePeer... peers) {
+    List<URI> urls = Stream.of(peers).map(peer -> URI.create(peer.url())).toList();
+    return new HttpLoad(urls, Optional.empty(), scripts, Duration.ofSeconds(20));
+  }
+
+  private static Counted await(HttpLoad load, Predicate<Counted> condition) {
+    Counted all = load.take();
+    while (!condition.test(all)) {
+      Pause.millis(5);
+      all = all.plus(load.take());
+    }
+    return all;
+  }
+
+  private static FakePeer echo(Function<Task, Bytes> handler) {
+    return FakePeer.start(Map.of("echo", handler));
+  }
+
+  private static FakePeer noting(Set<Character> clients) {
+    return echo(
+        task -> {
+          clients.add(task.payload().asUtf8().charAt(0));
+          return task.payload();
+        });
+  }
+
+  @Test
+  void spreadsClientsOverThePeers() {
+    Set<Character> atA = ConcurrentHashMap.newKeySet();
+    Set<Character> atB = ConcurrentHashMap.newKeySet();
+    try (FakePeer a = noting(atA);
+        FakePeer b = noting(atB);
+        HttpLoad load = load(List.of(tasks(0), tasks(1), tasks(2)), a, b)) {
+      await(
+          load, all -> all.errors() > 0 || (all.operations() > 10 && atA.size() + atB.size() >= 3));
+      assertEquals(Optional.empty(), load.firstFailure());
+      assertEquals(Set.of('0', '2'), atA);
+      assertEquals(Set.of('1'), atB);
+    }
+  }
+
+  @Test
+  void countsAWrongResultAsAnErrorAndGoesOn() {
+    try (FakePeer peer = echo(task -> Bytes.utf8("other"));
+        HttpLoad load = load(List.of(tasks(0)), peer)) {
+      assertEquals(0, await(load, all -> all.errors() >= 2).operations());
+      String failure = load.firstFailure().orElseThrow();
+      assertTrue(failure.contains("the result differs from the payload"), failure);
+    }
+  }
+
+  @Test
+  void writesToTheSharedMemory() {
+    try (FakePeer peer = FakePeer.start();
+        HttpLoad load = load(List.of(new HttpScripts.Puts(0, 16)), peer)) {
+      await(load, all -> all.errors() > 0 || all.operations() >= 2);
+      assertEquals(Optional.empty(), load.firstFailure());
+      assertTrue(peer.keysInAllMemories().containsAll(List.of("key-0", "key-1")));
+    }
+  }
+
+  @Test
+  void givesUpOnAnAnswerThatStalls() throws IOException {
+    try (ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      List<URI> url = List.of(URI.create("http://127.0.0.1:" + server.getLocalPort()));
+      try (HttpLoad load =
+              new HttpLoad(url, Optional.empty(), List.of(tasks(0)), Duration.ofMillis(500));
+          Socket socket = server.accept()) {
+        socket.getOutputStream().write(bytes("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{"));
+        await(load, all -> all.errors() > 0);
+        String failure = load.firstFailure().orElseThrow();
+        assertTrue(failure.endsWith("no whole answer within 500 ms"), failure);
+      }
+    }
+  }
+
+  @Test
+  void countsALockAtItsReleaseAndRefusesAnOldToken() throws IOException {
+    HttpScript script = new HttpScripts.Locks("door");
+    assertEquals("/v1/sessions", script.next().target());
+    assertFalse(script.accept(bytes("{\"id\":\"s1\"}")));
+    assertEquals("/v1/locks/door", script.next().target());
+    assertFalse(script.accept(bytes("{\"name\":\"door\",\"token\":7}")));
+    assertEquals("/v1/locks/door?session=s1&token=7", script.next().target());
+    assertTrue(script.accept(bytes("{\"name\":\"door\"}")));
+    assertThrows(IOException.class, () -> script.accept(bytes("{\"token\":7}")));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "raft --http | bench raft has no --http",
+        "pbft --http | bench pbft has no --http",
+        "journal --http | bench journal has no --http",
+        "gossip --http | bench gossip has no --http",
+        "restart --http | bench restart has no --http",
+        "tasks --http --failover | --failover does not support --http",
+        "tasks --http --steps 2 | leave out --http or --steps 2",
+        "locks --http --follower | leave out --http or --follower",
+        "memory --http --warm-up 9s | --warm-up 9s is not in 10s to 10m"
+      })
+  void refusesOptionsThatItCannotFollow(String arguments, String message) {
+    StringWriter text = new StringWriter();
+    PrintWriter writer = new PrintWriter(text, true);
+    assertEquals(
+        ExitCode.WRONG_USAGE, Main.execute(writer, writer, ("bench " + arguments).split(" ", -1)));
+    assertTrue(text.toString().contains(message), text.toString());
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
