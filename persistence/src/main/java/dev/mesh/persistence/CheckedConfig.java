@@ -2,29 +2,16 @@ package dev.mesh.persistence;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValue;
 import dev.mesh.protocols.DurationText;
-import dev.mesh.protocols.Spelling;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Reads one section of the configuration, and refuses values out of bounds with an error that names
  * the key, the value and the remedy.
  */
 public final class CheckedConfig {
-  /**
-   * Matches keys in the sections of dispatchers and persistence plugins. These sections may also
-   * contain keys that Pekko defines.
-   */
-  private static final Pattern PEKKO_KEYS =
-      Pattern.compile("(.*\\.)?([a-z-]*dispatcher|journal|snapshot-store|query)\\..*");
-
   private final Config config;
   private final String section;
 
@@ -46,37 +33,9 @@ public final class CheckedConfig {
     return new CheckedConfig(root.getConfig(section), section);
   }
 
-  /**
-   * Refuses keys below {@code section} that no {@code reference.conf} defines, since such keys are
-   * usually misspelt. The keys of {@link OldSettings} are accepted. Keys that come from system
-   * properties are always accepted, because programs may define properties for other purposes.
-   */
-  public static void refuseUnknownKeys(Config root, String section) {
-    Set<String> known =
-        ConfigFactory.defaultReference(CheckedConfig.class.getClassLoader())
-            .getConfig(section)
-            .entrySet()
-            .stream()
-            .map(Map.Entry::getKey)
-            .collect(Collectors.toSet());
-    for (Map.Entry<String, ConfigValue> entry : root.getConfig(section).entrySet()) {
-      String key = entry.getKey().replaceAll("\\.\\d+$", ""); // drops a list index
-      String origin = entry.getValue().origin().description();
-      if (!known.contains(key)
-          && !OldSettings.isOld(section + "." + key)
-          && !PEKKO_KEYS.matcher(key).matches()
-          && !origin.startsWith("system properties")) {
-        throw new ConfigException.Generic(
-            "%s: there is no setting %s.%s; %s"
-                .formatted(
-                    origin,
-                    section,
-                    key,
-                    Spelling.nearest(key, known)
-                        .map(meant -> "did you mean " + section + "." + meant + "?")
-                        .orElse("reference.conf lists them all")));
-      }
-    }
+  /** Returns whether a value comes from a system property. */
+  public static boolean isSystemProperty(ConfigValue value) {
+    return value.origin().description().startsWith("system properties");
   }
 
   public CheckedConfig sub(String name) {

@@ -9,11 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.LoggerFactory;
 
 /**
  * The settings of earlier releases. An old key gets a warning, and then one of three things
@@ -146,13 +144,7 @@ public final class OldSettings {
 
   private static final long MIN_OPEN_BYTES = 1 << 20;
 
-  /** The keys that this process has warned of. A peer reads its settings several times. */
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
-
-  /** A warning of one whole key. Its text never has a secret value. */
-  record Warning(String key, String text) {}
-
-  private final List<Warning> warnings = new ArrayList<>();
+  private final List<SettingWarning> warnings = new ArrayList<>();
   private Config config;
 
   private OldSettings(Config root) {
@@ -167,9 +159,7 @@ public final class OldSettings {
    */
   public static Config translate(Config root) {
     OldSettings translation = of(root);
-    translation.warnings.stream()
-        .filter(it -> WARNED.add(it.key()))
-        .forEach(it -> LoggerFactory.getLogger(OldSettings.class).warn("{}", it.text()));
+    translation.warnings.forEach(SettingWarning::log);
     return translation.config;
   }
 
@@ -185,14 +175,19 @@ public final class OldSettings {
                     "mesh." + key, "is deprecated, and still applies; " + STILL_READ.get(key)));
     REMOVED.stream()
         .sorted()
-        .forEach(key -> translation.warn("mesh." + key, "has no effect any more; remove it"));
+        .map(key -> "mesh." + key)
+        .filter(root::hasPath)
+        .forEach(
+            key ->
+                translation.warnings.add(
+                    SettingWarning.noEffect(root, key, " any more; remove it")));
     translation.keepLeaseMargin(root.hasPath("mesh." + OLD_LEASE_READS));
     translation.keepMaxOpen();
     translation.replaceMovedClasses();
     return translation;
   }
 
-  List<Warning> warnings() {
+  List<SettingWarning> warnings() {
     return List.copyOf(warnings);
   }
 
@@ -237,8 +232,7 @@ public final class OldSettings {
     if (present < wanted) {
       set(leaseReads, false);
       warnings.add(
-          new Warning(
-              leaseReads,
+          new SettingWarning(
               "Lease reads are off, because their margin is %d ms now and was %d ms; to accept that, replace the keys of mesh.replication.raft by %s = on"
                   .formatted(present, wanted, leaseReads)));
     }
@@ -258,7 +252,7 @@ public final class OldSettings {
     if (bytes < config.getBytes(limit)) {
       set(limit, bytes);
       warnings.add(
-          new Warning(limit, "mesh.%s lowers %s to %d bytes".formatted(MAX_OPEN, limit, bytes)));
+          new SettingWarning("mesh.%s lowers %s to %d bytes".formatted(MAX_OPEN, limit, bytes)));
     }
   }
 
@@ -277,7 +271,7 @@ public final class OldSettings {
 
   private void warn(String key, String what) {
     if (config.hasPath(key)) {
-      warnings.add(new Warning(key, "%s: %s %s".formatted(origin(key), key, what)));
+      warnings.add(new SettingWarning("%s: %s %s".formatted(origin(key), key, what)));
     }
   }
 

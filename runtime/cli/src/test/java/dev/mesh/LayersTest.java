@@ -52,7 +52,7 @@ class LayersTest {
           .layer("command line")
           .definedBy("dev.mesh.cli..")
           .layer("node")
-          .definedBy("dev.mesh.node..")
+          .definedBy("dev.mesh.node..", "dev.mesh.server..")
           .layer("http")
           .definedBy("dev.mesh.http..", "dev.mesh.mcp..")
           .layer("peer")

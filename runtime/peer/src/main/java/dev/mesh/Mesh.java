@@ -18,6 +18,7 @@ import dev.mesh.peer.DeferredTasks;
 import dev.mesh.peer.OldGossipLimits;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
+import dev.mesh.peer.PeerStart;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
@@ -76,7 +77,7 @@ public final class Mesh implements Extension, LockFactory {
 
   private Mesh(ActorSystem<?> system) {
     this.system = system;
-    this.peer = Peer.get(system);
+    this.peer = PeerStart.run(system);
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
     this.tasks = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
@@ -85,10 +86,12 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Returns the mesh of this actor system. The first call makes the system a peer.
+   * Returns the mesh of this actor system. The first call makes the system a peer. If {@code
+   * mesh.http.port} is set and {@code mesh-server} is on the class path, the peer also serves HTTP.
    *
    * @throws com.typesafe.config.ConfigException if a setting is out of bounds
    * @throws dev.mesh.persistence.store.StoreException if the data folder cannot be used
+   * @throws java.io.UncheckedIOException if the HTTP port cannot be opened
    */
   public static Mesh get(ActorSystem<?> system) {
     return system.registerExtension(ID);

@@ -19,6 +19,7 @@ public final class StoreExtension implements Extension {
 
   private final ActorSystem system;
   private Store store; // null until first use
+  private boolean isGiven;
 
   private StoreExtension(ActorSystem system) {
     this.system = system;
@@ -40,7 +41,13 @@ public final class StoreExtension implements Extension {
           "actor system %s already uses the store in %s; call StoreExtension.use before the first persistent actor starts"
               .formatted(system.name(), store.folder()));
     }
+    isGiven |= store == null;
     store = given;
+  }
+
+  /** Returns whether the store came from {@link #use}, and not from the settings. */
+  public synchronized boolean isGiven() {
+    return isGiven;
   }
 
   /**

@@ -6,13 +6,11 @@ import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
-import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
-import dev.mesh.metrics.Metric;
+import dev.mesh.http.api.MeshApi;
 import dev.mesh.peer.EventsSetup;
 import dev.mesh.peer.MeshSettings;
 import dev.mesh.peer.Peer;
-import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.store.Migrator;
@@ -23,12 +21,12 @@ import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.security.Exposure;
 import dev.mesh.security.MutualTls;
+import dev.mesh.server.PeerServer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -73,42 +71,21 @@ public final class MeshNode implements AutoCloseable {
   private final Config config;
   private final NodeSettings settings;
   private final OpenStores.Lease store;
-  private final MeshEvents events;
-  private final ReadOnlyPeriods readOnlyPeriods = new ReadOnlyPeriods();
+  private final PeerServer server;
   private final ExecutorService lifecycle =
       Executors.newSingleThreadExecutor(new DefaultThreadFactory("mesh-node", true));
-  private final NodeApi api = new NodeApi(this);
-  private final MetricRecorder recorder;
-  private final Milestones milestones;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
-
-  /**
-   * The id of this peer. The id changes if the peer was removed from the registry and joins again
-   * as a new peer.
-   */
-  private volatile PeerId self;
-
-  private volatile Mesh mesh; // null while there is no actor system
-  private volatile String waitReason = "the actor system is starting";
   private volatile boolean isAborted;
-  private HttpServer http;
   private Optional<RemotingProxy> proxy = Optional.empty();
 
-  private MeshNode(
-      Config config,
-      NodeSettings settings,
-      OpenStores.Lease store,
-      PeerId self,
-      MeshEvents events) {
+  private MeshNode(Config config, NodeSettings settings, OpenStores.Lease store, PeerId self) {
     this.config = config;
     this.settings = settings;
     this.store = store;
-    this.self = self;
-    this.events = events;
-    this.recorder = new MetricRecorder(api, store.store());
-    this.milestones = new Milestones(api, settings);
-    events.subscribe(readOnlyPeriods::onEvent);
+    this.server =
+        new PeerServer(
+            store.store(), self, new MeshEvents(InstantSource.system()), settings.hooks());
   }
 
   /**
@@ -153,12 +130,7 @@ public final class MeshNode implements AutoCloseable {
               StoreSettings.of(config),
               new ReleaseCheck(Migrator.installed(), given));
       MeshNode node =
-          new MeshNode(
-              config,
-              nodeSettings,
-              store,
-              Peer.selfIn(store.store(), settings),
-              new MeshEvents(InstantSource.system()));
+          new MeshNode(config, nodeSettings, store, Peer.selfIn(store.store(), settings));
       try {
         node.startParts(httpSettings, beforeJoining);
         return node;
@@ -175,47 +147,20 @@ public final class MeshNode implements AutoCloseable {
 
   /** Returns the peer in the current actor system; empty while the system is being replaced. */
   public Optional<Mesh> mesh() {
-    return Optional.ofNullable(mesh);
+    return server.mesh();
   }
 
-  /** Returns the lifecycle of the current peer; empty while the actor system is being replaced. */
-  Optional<PeerLifecycle> lifecycle() {
-    return mesh().map(present -> Peer.get(present.system()).lifecycle());
-  }
-
-  /** Returns the events that this peer has recorded, across all its actor systems. */
-  MeshEvents events() {
-    return events;
-  }
-
-  Map<Metric, Double> metrics() {
-    return NodeMetrics.of(mesh(), readOnlyPeriods, store.store());
-  }
-
-  MetricRecorder recorder() {
-    return recorder;
-  }
-
-  Milestones milestones() {
-    return milestones;
-  }
-
-  PeerId self() {
-    return self;
-  }
-
-  /** Returns why {@link #mesh} is empty. */
-  String waitReason() {
-    return waitReason;
+  MeshApi api() {
+    return server.api();
   }
 
   /** Returns the address for clients, such as {@code http://127.0.0.1:7070}. */
   public String url() {
-    return http.url();
+    return server.http().url();
   }
 
   public InetSocketAddress httpAddress() {
-    return http.address();
+    return server.http().address();
   }
 
   /** Returns a stage that completes when the node has stopped, and fails if an error stopped it. */
@@ -225,11 +170,10 @@ public final class MeshNode implements AutoCloseable {
 
   /** Starts the HTTP server first, because a peer that cannot serve clients must not join. */
   private void startParts(HttpSettings httpSettings, Consumer<ActorSystem<?>> beforeJoining) {
-    http = HttpServer.start(api, httpSettings);
-    recorder.start();
+    server.start(httpSettings);
     proxy = httpSettings.keys().map(keys -> new RemotingProxy(config));
     Mesh started = startSystem(beforeJoining);
-    http.ended().thenRunAsync(() -> onUnexpectedEnd("the HTTP server"), lifecycle);
+    server.http().ended().thenRunAsync(() -> onUnexpectedEnd("the HTTP server"), lifecycle);
     watch(started);
   }
 
@@ -239,7 +183,9 @@ public final class MeshNode implements AutoCloseable {
     try {
       org.apache.pekko.actor.ActorSystem classic =
           org.apache.pekko.actor.ActorSystem.create(
-              SYSTEM, ActorSystemSetup.create(BootstrapSetup.create(own), new EventsSetup(events)));
+              SYSTEM,
+              ActorSystemSetup.create(
+                  BootstrapSetup.create(own), new EventsSetup(server.events())));
       system = Adapter.toTyped(classic);
     } catch (RuntimeException e) {
       throw NodeException.systemFailed(config, e);
@@ -254,21 +200,19 @@ public final class MeshNode implements AutoCloseable {
       system.terminate();
       throw e;
     }
-    self = started.self();
-    mesh = started;
+    server.serve(started);
     return started;
   }
 
   private void watch(Mesh started) {
     started.mustBeReplaced().thenAcceptAsync(why -> replaceSystem(started, why), lifecycle);
-    started.ready().thenAcceptAsync(milestones::onReady, lifecycle);
     started.failed().thenAcceptAsync(this::fail, lifecycle);
     started.left().thenRunAsync(this::hasLeft, lifecycle);
     started.system().getWhenTerminated().thenRunAsync(() -> onTerminated(started), lifecycle);
   }
 
   private void onTerminated(Mesh terminated) {
-    if (mesh == terminated) { // else the node has replaced it
+    if (mesh().equals(Optional.of(terminated))) { // else the node has replaced it
       onUnexpectedEnd("the actor system");
     }
   }
@@ -281,13 +225,12 @@ public final class MeshNode implements AutoCloseable {
 
   /** Terminates the actor system, then starts a new one on the same store. */
   private void replaceSystem(Mesh old, String why) {
-    if (stopping.get() || mesh != old) {
+    if (stopping.get() || !mesh().equals(Optional.of(old))) {
       return;
     }
     LOG.info("Replacing the actor system: {}", why);
-    events.record(self, new MeshEvent.SystemReplaced(why));
-    waitReason = "the actor system is being replaced: " + why;
-    mesh = null;
+    server.events().record(old.self(), new MeshEvent.SystemReplaced(why));
+    server.suspend("the actor system is being replaced: " + why);
     try {
       SystemStop.terminate(old.system());
       startAgain();
@@ -366,20 +309,15 @@ public final class MeshNode implements AutoCloseable {
   }
 
   private void shutDown(boolean isOrderly) {
-    CompletableFuture<?> reported =
-        isOrderly ? reportAndRunHook() : CompletableFuture.completedFuture(null);
-    recorder.stop();
-    if (settings.beforeStop().isSet()) {
+    CompletableFuture<?> reported = server.stopRecording(isOrderly).toCompletableFuture();
+    if (settings.hooks().beforeStop().isSet()) {
       reported.join(); // the hook may still use this peer
     }
-    Mesh last = mesh;
+    Mesh last = mesh().orElse(null);
     if (last != null && isOrderly && settings.leaveOnStop()) {
       leave(last);
     }
-    mesh = null;
-    waitReason = "the peer is stopping";
-    CompletionStage<Void> answered =
-        http == null ? CompletableFuture.completedStage(null) : http.stop();
+    CompletionStage<Void> answered = server.stop();
     if (last != null && isAborted) {
       last.system().terminate();
       last.system().getWhenTerminated().toCompletableFuture().join();
@@ -390,10 +328,6 @@ public final class MeshNode implements AutoCloseable {
     proxy.ifPresent(RemotingProxy::close);
     reported.join();
     store.close();
-  }
-
-  private CompletableFuture<?> reportAndRunHook() {
-    return recorder.writeLastReport().thenCompose(settings.beforeStop()::run).toCompletableFuture();
   }
 
   private void leave(Mesh last) {

@@ -2,28 +2,20 @@ package dev.mesh.node;
 
 import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
+import dev.mesh.server.Hooks;
 import java.time.Duration;
 
 /**
  * How the process of a peer starts and ends: {@code mesh.node} and {@code mesh.hooks} in {@code
  * reference.conf}.
  */
-record NodeSettings(
-    boolean leaveOnStop,
-    Duration leaveTimeout,
-    Hook afterStart,
-    Hook beforeStop,
-    Hook beforeJob,
-    Hook afterJob) {
+record NodeSettings(boolean leaveOnStop, Duration leaveTimeout, Hooks hooks) {
   static NodeSettings of(Config root) {
     CheckedConfig node = CheckedConfig.section(root, "mesh.node");
     return new NodeSettings(
         node.config().getBoolean("leave-on-stop"),
         node.duration("leave-timeout", Duration.ofMillis(100), Duration.ofHours(1)),
-        Hook.of(root, "after-start"),
-        Hook.of(root, "before-stop"),
-        Hook.of(root, "before-job"),
-        Hook.of(root, "after-job"));
+        Hooks.of(root));
   }
 
   /**
@@ -31,10 +23,6 @@ record NodeSettings(
    * leave the mesh.
    */
   Duration stopDelay() {
-    return (leaveOnStop ? leaveTimeout : Duration.ZERO)
-        .plus(
-            beforeStop.isSet()
-                ? beforeStop.timeout().plus(MetricRecorder.LAST_REPORT_TIMEOUT)
-                : Duration.ZERO);
+    return (leaveOnStop ? leaveTimeout : Duration.ZERO).plus(hooks.stopDelay());
   }
 }

@@ -1,8 +1,7 @@
 /**
  * The process of a launched peer. Begin with {@link dev.mesh.node.MeshNode}, which owns the store,
  * the HTTP server and the clustered actor system, and can replace the actor system while the
- * process runs. {@code NodeApi} answers the HTTP server's requests from the current actor system; a
- * new route usually needs a method there.
+ * process runs. The HTTP server is a {@link dev.mesh.server.PeerServer}, as in an embedded peer.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.node;

@@ -88,11 +88,11 @@ class MeshNodeTest {
     }
     await()
         .atMost(Duration.ofSeconds(90))
-        .until(() -> nodes.stream().allMatch(node -> new NodeApi(node).peers().size() == 3));
-    assertThatAnyPeerChangesGroups(new NodeApi(nodes.get(2)));
+        .until(() -> nodes.stream().allMatch(node -> node.api().peers().size() == 3));
+    assertThatAnyPeerChangesGroups(nodes.get(2).api());
   }
 
-  private static void assertThatAnyPeerChangesGroups(NodeApi peer) {
+  private static void assertThatAnyPeerChangesGroups(MeshApi peer) {
     ConsensusApi consensus = peer.consensus().orElseThrow();
     await()
         .atMost(Duration.ofSeconds(90))
@@ -117,7 +117,7 @@ class MeshNodeTest {
     assertEquals(404, ((Problem) refusal.getCause()).status());
   }
 
-  private static void movesALeaderAwayAndBack(NodeApi peer, ConsensusApi consensus) {
+  private static void movesALeaderAwayAndBack(MeshApi peer, ConsensusApi consensus) {
     ConsensusApi.Group group = groups(consensus).get(1);
     String follower =
         group.members().stream()
@@ -195,6 +195,6 @@ class MeshNodeTest {
   }
 
   private static MeshApi.Health health(MeshNode node) {
-    return new NodeApi(node).health();
+    return node.api().health();
   }
 }

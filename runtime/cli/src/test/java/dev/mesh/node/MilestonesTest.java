@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.server.Hook;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ class MilestonesTest {
       assertEquals(3, read("after-job").at("/tasks/completed").asInt());
     }
 
-    assertEquals(read("before-stop"), read("data/" + MetricRecorder.LAST_REPORT));
+    assertEquals(read("before-stop"), read("data/last-report.json"));
     try (TestNode again = TestNode.start(folder.resolve("data"), "")) {
       assertEquals(
           3,

@@ -91,6 +91,6 @@ class ReplacedSystemTest {
   private static void awaitOk(MeshNode node) {
     await()
         .atMost(Duration.ofSeconds(90))
-        .until(() -> new NodeApi(node).health().mode() == PeerMode.NORMAL);
+        .until(() -> node.api().health().mode() == PeerMode.NORMAL);
   }
 }

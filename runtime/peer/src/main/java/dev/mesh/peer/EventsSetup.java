@@ -5,7 +5,7 @@ import org.apache.pekko.actor.setup.Setup;
 
 /**
  * Gives an actor system the event log of its process. The log survives when the actor system is
- * replaced.
+ * replaced. Only the actor systems of launched peers have this setup.
  */
 public final class EventsSetup extends Setup {
   private final MeshEvents events;

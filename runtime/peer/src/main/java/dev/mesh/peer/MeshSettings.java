@@ -10,6 +10,7 @@ import dev.mesh.peer.protocols.ProtocolSettings;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.ReplicatedSettings;
+import dev.mesh.persistence.SettingWarning;
 import dev.mesh.security.MutualTls;
 import dev.mesh.task.service.TaskSettings;
 import java.nio.file.Path;
@@ -58,7 +59,7 @@ public record MeshSettings(
    */
   public static MeshSettings of(Config given) {
     Config root = OldSettings.translate(given);
-    CheckedConfig.refuseUnknownKeys(root, "mesh");
+    UnknownKeys.check(root).forEach(SettingWarning::log);
     CheckedConfig mesh = CheckedConfig.section(root, "mesh");
     CheckedConfig replication = mesh.sub("replication");
     ReplicatedSettings.check(root);

@@ -43,7 +43,8 @@ public final class PekkoLease extends org.apache.pekko.coordination.lease.javads
 
     CompletionStage<Peer> peer =
         CompletableFuture.supplyAsync(
-            () -> Peer.get(system), system.dispatchers().lookup(DispatcherSelector.blocking()));
+            () -> PeerStart.run(system),
+            system.dispatchers().lookup(DispatcherSelector.blocking()));
     this.lock = peer.thenApply(it -> it.locks().ownLocks().lock(lockName(settings.leaseName())));
     // Open the session now, because the first session creates the Raft group for locks.
     // When the split brain resolver needs the lease, it is too late to create that group.

@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class Exposure {
   private static final String INSECURE = "mesh.security.insecure";
 
+  private static final String HTTP_HOST = "mesh.http.host";
   private static final String HOSTNAME = "pekko.remote.artery.canonical.hostname";
 
   /** The origin of an address that the operator has not named. */
@@ -29,9 +30,37 @@ public final class Exposure {
    * @throws ConfigException if other machines could use the peer without proving who they are
    */
   public static void check(Config config) {
+    if (isLocalOnly(config)) {
+      String bound = config.getString("pekko.remote.artery.bind.hostname");
+      checkPeerAddress(config, bound.isEmpty() ? config.getString(HOSTNAME) : bound);
+      if (SharedToken.of(config).isEmpty()) {
+        requireLoopback(config.getString(HTTP_HOST));
+      }
+      Optional.of(config.getString("mesh.replication.link-host"))
+          .filter(host -> !host.isEmpty())
+          .ifPresent(Exposure::requireLoopback);
+    }
+  }
+
+  /**
+   * Checks the HTTP address of an embedded peer. The application decides where Pekko listens.
+   *
+   * @throws ConfigException if other machines could use the server without proving who they are
+   */
+  public static void checkEmbeddedServer(Config config) {
+    String host = config.getString(HTTP_HOST);
+    if (isLocalOnly(config) && SharedToken.of(config).isEmpty() && !isLoopback(host)) {
+      throw new ConfigException.Generic(
+          "%s is '%s', where other machines could reach this peer; set %s to a file from 'mesh keys', or %s = on if you trust everybody in the network"
+              .formatted(HTTP_HOST, host, PeerKeys.SETTING, INSECURE));
+    }
+  }
+
+  /** Checks that the security settings fit together, and returns whether they demand loopback. */
+  private static boolean isLocalOnly(Config config) {
     boolean hasKeys = !config.getString(PeerKeys.SETTING).isEmpty();
     boolean isInsecure = config.getBoolean(INSECURE);
-    boolean hasSharedToken = SharedToken.of(config).isPresent();
+    SharedToken.of(config); // refuses the token together with keys
     if (hasKeys && isInsecure) {
       throw new ConfigException.Generic(
           "--secure (%s) and --insecure (%s) exclude each other; choose one"
@@ -42,16 +71,7 @@ public final class Exposure {
           .warn(
               "Tasks of kind exec run as this peer's user. If an allowed program can read files, every token with the role work can read this peer's keys");
     }
-    if (!hasKeys && !isInsecure) {
-      String bound = config.getString("pekko.remote.artery.bind.hostname");
-      checkPeerAddress(config, bound.isEmpty() ? config.getString(HOSTNAME) : bound);
-      if (!hasSharedToken) {
-        requireLoopback(config.getString("mesh.http.host"));
-      }
-      Optional.of(config.getString("mesh.replication.link-host"))
-          .filter(host -> !host.isEmpty())
-          .ifPresent(Exposure::requireLoopback);
-    }
+    return !hasKeys && !isInsecure;
   }
 
   /**

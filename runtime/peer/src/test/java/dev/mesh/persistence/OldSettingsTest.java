@@ -72,7 +72,7 @@ class OldSettingsTest {
   void warnsOfAKeyWithoutEffect() {
     assertEquals(settings(""), settings("mesh.auction.timeout = 1s"));
     assertEquals(
-        List.of("String: 1: mesh.auction.timeout has no effect any more; remove it"),
+        List.of("String: 1: mesh.auction.timeout = 1s has no effect any more; remove it"),
         warnings("mesh.auction.timeout = 1s"));
     assertEquals(List.of(), warnings(""));
   }
@@ -112,7 +112,7 @@ class OldSettingsTest {
   }
 
   private static List<String> warnings(String text) {
-    return OldSettings.of(config(text)).warnings().stream().map(OldSettings.Warning::text).toList();
+    return OldSettings.of(config(text)).warnings().stream().map(SettingWarning::text).toList();
   }
 
   private static MeshSettings settings(String text) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -73,12 +74,29 @@ public final class HttpServer {
       return new HttpServer(settings, new Listener(address, tls, limits, routes::answer), cleanUp);
     } catch (IOException e) {
       cleanUp.run();
-      throw new UncheckedIOException(
-          ("the HTTP server cannot listen on %s:%d (%s); choose another port with --http or"
-                  + " mesh.http.port (0 takes a free one)")
-              .formatted(settings.host(), settings.port(), e.getMessage()),
-          e);
+      throw cannotListen(settings, e);
     }
+  }
+
+  /**
+   * Checks that a server could listen now.
+   *
+   * @throws UncheckedIOException if the address cannot be bound
+   */
+  public static void checkAddress(HttpSettings settings) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(InetAddress.getByName(settings.host()), settings.port()));
+    } catch (IOException e) {
+      throw cannotListen(settings, e);
+    }
+  }
+
+  private static UncheckedIOException cannotListen(HttpSettings settings, IOException cause) {
+    return new UncheckedIOException(
+        ("the HTTP server cannot listen on %s:%d (%s); choose another port with --http or"
+                + " mesh.http.port (0 takes a free one)")
+            .formatted(settings.host(), settings.port(), cause.getMessage()),
+        cause);
   }
 
   /**

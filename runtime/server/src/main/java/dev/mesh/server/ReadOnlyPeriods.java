@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.PeerMode;

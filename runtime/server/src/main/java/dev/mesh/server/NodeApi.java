@@ -1,6 +1,5 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import dev.mesh.Mesh;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
@@ -38,6 +37,7 @@ import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * Connects the HTTP server to the peer. The answers come from the current actor system; while there
@@ -51,11 +51,11 @@ final class NodeApi implements MeshApi {
   /** How long a diagnosis is cached. Each diagnosis queries every peer and replica. */
   private static final Duration MAX_DIAGNOSIS_AGE = Duration.ofMillis(250);
 
-  private final MeshNode node;
+  private final PeerServer node;
   private final CachedRead<Diagnosis> diagnoses =
       new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
 
-  NodeApi(MeshNode node) {
+  NodeApi(PeerServer node) {
     this.node = node;
   }
 

@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
@@ -61,13 +61,13 @@ final class Milestones implements JobApi {
                   "mesh.replication.replace-after"));
 
   private final MeshApi mesh;
-  private final NodeSettings settings;
+  private final Hooks hooks;
   private final AtomicBoolean hasStarted = new AtomicBoolean();
   private final Semaphore jobCalls = new Semaphore(MAX_JOB_CALLS);
 
-  Milestones(MeshApi mesh, NodeSettings settings) {
+  Milestones(MeshApi mesh, Hooks hooks) {
     this.mesh = mesh;
-    this.settings = settings;
+    this.hooks = hooks;
   }
 
   /** Records the settings, when the first actor system of this process is ready. */
@@ -81,7 +81,7 @@ final class Milestones implements JobApi {
         (topic, keys) ->
             keys.forEach(
                 key -> json.withObjectProperty(topic).putPOJO(key, config.getAnyRef(key))));
-    recordSettings(ready, json, START_TRIES).thenRunAsync(() -> settings.afterStart().run(json));
+    recordSettings(ready, json, START_TRIES).thenRunAsync(() -> hooks.afterStart().run(json));
   }
 
   private static CompletionStage<Void> recordSettings(Mesh peer, ObjectNode json, int triesLeft) {
@@ -107,7 +107,7 @@ final class Milestones implements JobApi {
   public CompletionStage<ObjectNode> begin(String group) {
     ObjectNode json = newRecord().put("job", group);
     json.putArray("peers").addAll(mesh.peers().stream().map(PeerJson::write).toList());
-    return record(NETWORK + group, json, settings.beforeJob());
+    return record(NETWORK + group, json, hooks.beforeJob());
   }
 
   @Override
@@ -130,7 +130,7 @@ final class Milestones implements JobApi {
                 record(
                     "mesh:metrics:" + group,
                     json.set("report", report.json(true)),
-                    settings.afterJob()));
+                    hooks.afterJob()));
   }
 
   private CompletionStage<ObjectNode> record(String key, ObjectNode json, Hook hook) {

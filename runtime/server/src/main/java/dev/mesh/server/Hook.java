@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.Config;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param command empty if the operator has set none
  */
-record Hook(String name, List<String> command, Duration timeout) {
+public record Hook(String name, List<String> command, Duration timeout) {
   private static final Logger LOG = LoggerFactory.getLogger(Hook.class);
 
   static Hook of(Config root, String name) {
@@ -33,7 +33,7 @@ record Hook(String name, List<String> command, Duration timeout) {
         hooks.duration("timeout", Duration.ofMillis(100), Duration.ofSeconds(20)));
   }
 
-  boolean isSet() {
+  public boolean isSet() {
     return !command.isEmpty();
   }
 
@@ -41,7 +41,7 @@ record Hook(String name, List<String> command, Duration timeout) {
    * Runs the command with {@code input} on its standard input. Returns the reason if the command
    * fails; the stage itself never fails.
    */
-  CompletionStage<Optional<String>> run(JsonNode input) {
+  public CompletionStage<Optional<String>> run(JsonNode input) {
     if (!isSet()) {
       return CompletableFuture.completedStage(Optional.empty());
     }

@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

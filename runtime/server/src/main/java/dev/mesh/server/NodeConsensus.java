@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import dev.mesh.events.Offence;
 import dev.mesh.groups.admin.GroupOperations;

@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import dev.mesh.Mesh;
 import dev.mesh.pbft.PbftGroup;

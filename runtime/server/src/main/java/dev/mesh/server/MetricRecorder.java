@@ -1,4 +1,4 @@
-package dev.mesh.node;
+package dev.mesh.server;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.MeshApi;
