@@ -148,6 +148,7 @@ class LayersTest {
           .that()
           .resideOutsideOfPackages(
               "dev.mesh.cli..",
+              "dev.mesh.client..",
               "dev.mesh.node..",
               "dev.mesh.persistence.local..",
               "dev.mesh.persistence.store..",
