@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
  */
 final class BodyDeadline implements BodySubscriber<byte[]> {
   private final BodySubscriber<byte[]> bytes = BodySubscribers.ofByteArray();
-  private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+  private final Download download = new Download();
   private final CompletionStage<byte[]> body;
 
   BodyDeadline(long leftNanos) {
@@ -29,12 +29,11 @@ final class BodyDeadline implements BodySubscriber<byte[]> {
             .exceptionallyCompose(this::fail);
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // cancelling has no result
   private CompletionStage<byte[]> fail(Throwable cause) {
     if (!(cause instanceof TimeoutException)) {
       return CompletableFuture.failedStage(cause);
     }
-    subscription.thenAccept(Flow.Subscription::cancel);
+    download.cancel();
     return CompletableFuture.failedStage(new HttpTimeoutException("the answer has stalled"));
   }
 
@@ -46,7 +45,7 @@ final class BodyDeadline implements BodySubscriber<byte[]> {
   @Override
   public void onSubscribe(Flow.Subscription connection) {
     bytes.onSubscribe(connection);
-    subscription.complete(connection);
+    download.begin(connection);
   }
 
   @Override

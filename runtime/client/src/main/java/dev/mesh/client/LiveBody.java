@@ -20,11 +20,10 @@ import java.util.concurrent.TimeUnit;
  * frozen peer. Only the time in {@link #read} counts, so the reader may be slow. Read by one
  * thread.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // calls to the subscription have no result
 final class LiveBody extends InputStream implements BodySubscriber<InputStream> {
   private final Duration maxSilence;
   private final Runnable onSilence;
-  private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+  private final Download download = new Download();
 
   /** Holds at most the one part that was requested, and an empty element for the end. */
   private final BlockingQueue<Optional<ByteBuffer>> parts = new LinkedBlockingQueue<>();
@@ -59,8 +58,8 @@ final class LiveBody extends InputStream implements BodySubscriber<InputStream> 
 
   private boolean hasMore() throws IOException {
     while (current.isPresent() && !current.get().hasRemaining()) {
-      subscription.thenAccept(it -> it.request(1));
       current = nextPart();
+      download.requestPart();
     }
     if (current.isEmpty() && failure.isPresent()) {
       throw new IOException(Causes.describe(failure.get()), failure.get());
@@ -86,7 +85,7 @@ final class LiveBody extends InputStream implements BodySubscriber<InputStream> 
 
   @Override
   public void close() {
-    subscription.thenAccept(Flow.Subscription::cancel);
+    download.cancel();
   }
 
   @Override
@@ -96,7 +95,8 @@ final class LiveBody extends InputStream implements BodySubscriber<InputStream> 
 
   @Override
   public void onSubscribe(Flow.Subscription connection) {
-    subscription.complete(connection);
+    download.begin(connection);
+    download.requestPart();
   }
 
   @Override
