@@ -7,7 +7,6 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.client.MeshClient;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -139,11 +138,10 @@ public final class SubmitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    MeshClient client = mesh.client();
-    JsonNode answer = client.post("/v1/tasks", task());
     if (wait != null) {
-      return WaitForEnd.awaitAndPrint(mesh, answer.path("id").asText(), wait);
+      return WaitForEnd.submitAndPrint(mesh, task(), wait);
     }
+    JsonNode answer = mesh.client().post("/v1/tasks", task());
     mesh.print(answer, answer.path("id").asText());
     return ExitCode.DONE;
   }

@@ -26,6 +26,21 @@ final class WaitForEnd {
    */
   static int awaitAndPrint(ClientOptions mesh, String id, Duration wait) {
     JsonNode task = poll(mesh.client(), "/v1/tasks/" + Urls.encode(id), wait, TaskText::hasEnded);
+    return printOutcome(mesh, id, task);
+  }
+
+  /** Submits a task, and goes on like {@link #awaitAndPrint}. A quick task takes one request. */
+  static int submitAndPrint(ClientOptions mesh, JsonNode task, Duration wait) {
+    long start = System.nanoTime();
+    Duration first = Durations.min(wait, MAX_POLL);
+    JsonNode answer = mesh.client().post("/v1/tasks?wait=" + first, () -> task, first);
+    String id = answer.path("id").asText();
+    return TaskText.hasEnded(answer) && answer.has("history")
+        ? printOutcome(mesh, id, answer)
+        : awaitAndPrint(mesh, id, wait.minusNanos(System.nanoTime() - start));
+  }
+
+  private static int printOutcome(ClientOptions mesh, String id, JsonNode task) {
     print(mesh, task);
     if (!TaskText.hasEnded(task)) {
       mesh.console().report("mesh: task %s has not ended yet".formatted(id));
