@@ -27,7 +27,8 @@ public record InputLine(long number, Optional<String> text) {
         .map(bytes -> new InputLine(count.incrementAndGet(), decode(bytes)));
   }
 
-  private static Optional<String> decode(String bytes) {
+  /** Decodes UTF-8 from a text that has one character for each byte. */
+  static Optional<String> decode(String bytes) {
     try {
       return Optional.of(UTF_8.newDecoder().decode(ISO_8859_1.encode(bytes)).toString());
     } catch (CharacterCodingException e) {

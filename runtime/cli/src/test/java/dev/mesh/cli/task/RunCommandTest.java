@@ -113,6 +113,29 @@ class RunCommandTest extends CommandTest {
   }
 
   @Test
+  void stopsAtALineThatIsNotUtf8() {
+    InputStream before = System.in;
+    System.setIn(new ByteArrayInputStream(new byte[] {'a', '\n', (byte) 0xe9, '\n', 'b'}));
+    try {
+      assertEquals(2, mesh("run", "--", "echo"));
+    } finally {
+      System.setIn(before);
+    }
+    assertEquals("[echo][a]\n", printed());
+    assertTrue(err.toString().contains("standard input:2: this line is not UTF-8"), err::toString);
+  }
+
+  @Test
+  void keepsTheNumbersOfAPayload() throws Exception {
+    String numbers = "[99999999999999.99,1e400,1.10,-0.0,123456789012345678901234567890]";
+    Path file =
+        Files.writeString(
+            folder.resolve("tasks.jsonl"), "{\"kind\":\"echo\",\"payload\":" + numbers + "}");
+    assertEquals(0, mesh("run", file.toString()));
+    assertEquals(numbers + "\n", printed());
+  }
+
+  @Test
   void runsMoreTasksThanMayBeOpenAtOnce() throws Exception {
     int count = 2 * Job.MAX_OPEN + 7;
     StringBuilder tasks = new StringBuilder();

@@ -1,0 +1,58 @@
+package dev.mesh.cli.client;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/**
+ * Recovers the program's arguments. The JVM decodes them by the locale, and replaces what does not
+ * fit. Without a locale, as in cron and most containers, that is everything beyond ASCII.
+ */
+public final class Arguments {
+  private static final char REPLACED = '\uFFFD';
+
+  private Arguments() {}
+
+  /**
+   * Reads damaged arguments again as UTF-8, if the system shows their bytes.
+   *
+   * @throws CliException if an argument is not UTF-8 either
+   */
+  public static String[] recover(String[] args) {
+    if (String.join("", args).indexOf(REPLACED) < 0) {
+      return args;
+    }
+    try {
+      return recover(args, Files.readAllBytes(Path.of("/proc/self/cmdline")));
+    } catch (IOException e) {
+      return args; // macOS has no such file, and always decodes arguments as UTF-8
+    }
+  }
+
+  /**
+   * @param commandLine all words of the process, each followed by a zero byte
+   */
+  static String[] recover(String[] args, byte[] commandLine) {
+    String[] words = new String(commandLine, ISO_8859_1).split("\0", -1);
+    int first = words.length - 1 - args.length;
+    if (first < 0) {
+      return args; // the JVM has read the arguments from a file
+    }
+    String[] whole = new String[args.length];
+    Arrays.setAll(
+        whole, i -> args[i].indexOf(REPLACED) < 0 ? args[i] : decode(words[first + i], args[i]));
+    return whole;
+  }
+
+  private static String decode(String bytes, String damaged) {
+    return InputLine.decode(bytes)
+        .orElseThrow(
+            () ->
+                CliException.wrongUsage(
+                    "the argument '%.100s' is not UTF-8; convert it, or pass its bytes in a file"
+                        .formatted(damaged)));
+  }
+}
