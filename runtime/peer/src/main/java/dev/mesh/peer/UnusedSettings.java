@@ -115,7 +115,7 @@ final class UnusedSettings {
                 rule(
                     expect != 0 && expect != founders,
                     "expect",
-                    "this peer's mesh is already founded; set it to %d, and resize the mesh by starting peers or with 'mesh leave'"
+                    "this peer's mesh was already founded, with %d; set it to 0 and name mesh.seeds, and resize the mesh by starting peers or with 'mesh leave'"
                         .formatted(founders)));
   }
 

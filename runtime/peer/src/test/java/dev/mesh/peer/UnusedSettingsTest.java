@@ -46,7 +46,7 @@ class UnusedSettingsTest {
           served    | node.leave-on-stop = on            | Mesh.leave()
           served    | node.leave-on-stop = perhaps       | Mesh.leave()
           own store | store.max-log = 9 MiB              | opened the store
-          member    | expect = 5                         | set it to 3
+          member    | expect = 5                         | founded, with 3; set it to 0
           member    | peer-name = other                  | use the name 'peer'
           launched  | node.leave-timeout = 9s            | mesh.node.leave-on-stop
           launched  | hooks.timeout = 9s                 | no hook
