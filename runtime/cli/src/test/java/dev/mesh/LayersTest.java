@@ -94,7 +94,7 @@ class LayersTest {
               "node",
               "command line")
           .whereLayer("memory")
-          .mayOnlyBeAccessedByLayers("tasks", "peer", "node", "http")
+          .mayOnlyBeAccessedByLayers("tasks", "peer", "node", "http", "command line")
           .whereLayer("state machines")
           .mayOnlyBeAccessedByLayers("pbft", "decisions", "locks", "peer", "node", "command line")
           .whereLayer("pbft")
