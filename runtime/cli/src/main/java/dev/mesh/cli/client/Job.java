@@ -250,11 +250,11 @@ public final class Job {
     List<ObjectNode> left = batch;
     while (!left.isEmpty()) {
       List<ObjectNode> tasks = left;
-      List<JsonNode> answers = submit(() -> client.postLines("/v1/tasks", tasks));
+      List<JsonNode> answers = submit(() -> client.postLines("/v1/tasks?wait=" + POLL_WAIT, tasks));
       boolean mayRetry = System.nanoTime() - start < retryTimeout.toNanos();
       List<ObjectNode> retried = new ArrayList<>();
       for (int i = 0; i < answers.size(); i++) {
-        if (mayRetry && RETRIED_ERRORS.contains(answers.get(i).path("error").asText())) {
+        if (mayRetry && isTemporaryRefusal(answers.get(i))) {
           retried.add(left.get(i));
         } else {
           handleAnswer(id(left.get(i)), answers.get(i));
@@ -296,9 +296,18 @@ public final class Job {
     order.ifPresentOrElse(it -> it.run(id, all), all);
   }
 
+  /** Tells a refusal from a failed task, which has an {@code error} too. */
+  private static boolean isTemporaryRefusal(JsonNode answer) {
+    return !answer.has("status") && RETRIED_ERRORS.contains(answer.path("error").asText());
+  }
+
+  /** Reports a quick task at once. A peer of an older release sends only its id and status. */
   private void handleAnswer(String id, JsonNode answer) {
-    if (answer.has("error")) {
+    if (!answer.has("status")) {
       end(id, () -> listener.refused(id, answer));
+    } else if (TaskText.hasEnded(answer) && answer.has("kind")) {
+      listener.accepted(id);
+      end(id, () -> listener.ended(answer));
     } else {
       accepted(id);
     }

@@ -77,8 +77,9 @@ class JobTest {
   @Test
   void reportsAnAcceptedTaskThatIsUnknownAsLost() {
     first.fakeTasks().lose("t3");
-    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks(10));
-    assertEquals(9, record.ended.size());
+    List<ObjectNode> tasks = List.of(task(2), task(3).put("kind", "none"), task(4));
+    new Job(client(TIMEOUT), TIMEOUT, record).run(tasks.iterator());
+    assertEquals(Set.of("t2", "t4"), record.ended);
     assertEquals(Set.of("t3"), record.lost);
   }
 
