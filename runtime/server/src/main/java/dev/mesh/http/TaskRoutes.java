@@ -120,17 +120,13 @@ final class TaskRoutes {
                     view.status().terminal() ? 200 : 202, sent.warnIn(TaskJson.write(view))));
   }
 
-  /**
-   * Copies the request's {@code traceparent} header to the task, unless the task already has a
-   * trace parent. Ignores an invalid header, as W3C Trace Context requires.
-   */
+  /** Copies the request's trace headers to the task, unless the task names its own trace. */
   static Task traced(Task task, Call call) {
-    return task.relations()
-        .traceparent()
-        .or(() -> call.header("traceparent"))
-        .filter(Task::isTraceparent)
-        .map(task::traceparent)
-        .orElse(task);
+    Optional<String> parent = call.header("traceparent");
+    return parent.isEmpty()
+        ? task
+        : TaskJson.traced(
+            task, parent, Optional.of(String.join(",", call.exchange().headers("tracestate"))));
   }
 
   private CompletionStage<Response> readOne(Call call) {
