@@ -152,10 +152,21 @@ public record Backups(
     }
   }
 
-  /** Reads a chunk of a file. The chunk is empty at the end of the file. */
+  /**
+   * Reads a chunk of a file. The chunk is empty at the end of the file. An offset past the end
+   * fails the stage with an {@link IllegalArgumentException}.
+   */
   public CompletionStage<Bytes> read(String id, PeerId peer, String file, long offset) {
     return ask(peer, replyTo -> new CheckpointActor.Read(id, file, offset, replyTo))
-        .thenApply(Answer::chunk);
+        .thenApply(
+            answer -> {
+              if (!answer.files().isEmpty()) {
+                throw new IllegalArgumentException(
+                    "the offset %d is past the end of '%s'; give 0 to %d"
+                        .formatted(offset, file, answer.files().get(0).bytes()));
+              }
+              return answer.chunk();
+            });
   }
 
   /** Tells the peers to delete their checkpoints. */

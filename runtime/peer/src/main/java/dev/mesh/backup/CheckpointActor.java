@@ -53,7 +53,10 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
 
   private record Retry(Create create, int count) implements Command {}
 
-  /** The files of a new checkpoint, a chunk of a file, or the reason why there is neither. */
+  /**
+   * The files of a new checkpoint, a chunk of a file, or the reason why there is neither. A read
+   * past the end of a file gets that file in place of a chunk.
+   */
   record Answer(List<StoreFile> files, Bytes chunk, Optional<String> refusal)
       implements WireMessage {}
 
@@ -130,6 +133,10 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
   private Answer read(Read read) throws IOException {
     if (!read.backup().equals(backup) || !files.containsKey(read.file())) {
       throw new IOException("it has restarted, or another backup has begun");
+    }
+    StoreFile file = files.get(read.file());
+    if (read.offset() > file.bytes()) {
+      return new Answer(List.of(file), Bytes.EMPTY, Optional.empty());
     }
     try (InputStream in = Files.newInputStream(folder.resolve(read.file()))) {
       in.skipNBytes(read.offset());

@@ -64,6 +64,10 @@ final class LockRoutes {
   }
 
   private CompletionStage<JsonNode> open(Locks locks, JsonNode json) {
+    if (!json.isObject() && !json.isMissingNode() && !json.isNull()) {
+      throw Problem.invalid(
+          "a session is an object like {\"timeout\":\"20s\"}, not " + JsonFields.brief(json));
+    }
     Json.refuseUnknownFields("a session", json, Set.of("timeout", "owner"));
     Duration timeout = JsonFields.duration(json, "timeout").orElse(locks.defaultTimeout());
     return locks

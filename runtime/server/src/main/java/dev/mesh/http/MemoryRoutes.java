@@ -95,10 +95,14 @@ final class MemoryRoutes {
   }
 
   private CompletionStage<Response> read(Memory memory, Call call) {
+    // All parameters are parsed first, so that an invalid one is refused even if it is not needed.
+    Listing.Query page = page(call);
+    Optional<Long> since = call.parameter("since").map(MemoryRoutes::revision);
+    boolean isWatch = call.flag("watch").orElse(false);
     if (call.flag("usage").orElse(false)) {
       return memory.usage().thenApply(usage -> JsonResponses.ok(MemoryJson.write(usage)));
     }
-    return call.flag("watch").orElse(false) ? watch(memory, call) : list(memory, call);
+    return isWatch ? watch(memory, call, since) : list(memory, call, page);
   }
 
   private CompletionStage<Response> get(Memory memory, Call call) {
@@ -119,26 +123,26 @@ final class MemoryRoutes {
             });
   }
 
-  private static CompletionStage<Response> list(Memory memory, Call call) {
-    Consistency consistency = consistency(call);
-    Listing.Query wanted =
-        new Listing.Query(
-            call.parameter("prefix").orElse(""),
-            call.parameter("after").orElse(""),
-            call.number("limit", 1, Memory.MAX_LIST).orElse(DEFAULT_LIMIT).intValue(),
-            consistency);
+  private static Listing.Query page(Call call) {
+    return new Listing.Query(
+        call.parameter("prefix").orElse(""),
+        call.parameter("after").orElse(""),
+        call.number("limit", 1, Memory.MAX_LIST).orElse(DEFAULT_LIMIT).intValue(),
+        consistency(call));
+  }
+
+  private static CompletionStage<Response> list(Memory memory, Call call, Listing.Query page) {
     return memory
-        .list(wanted)
+        .list(page)
         .thenApply(
             listing ->
                 JsonResponses.markStale(
-                    consistency == Consistency.STALE,
+                    page.consistency() == Consistency.STALE,
                     JsonResponses.ok(call.caller().hideSessions(MemoryJson.write(listing)))));
   }
 
-  private CompletionStage<Response> watch(Memory memory, Call call) {
-    Optional<Long> since =
-        call.header("Last-Event-ID").or(() -> call.parameter("since")).map(MemoryRoutes::revision);
+  private CompletionStage<Response> watch(Memory memory, Call call, Optional<Long> asked) {
+    Optional<Long> since = call.header("Last-Event-ID").map(MemoryRoutes::revision).or(() -> asked);
     return CompletableFuture.completedStage(
         MemoryEvents.response(
             memory.watch(call.parameter("prefix").orElse(""), since),
@@ -276,7 +280,8 @@ final class MemoryRoutes {
   private static Long revision(String text) {
     Matcher number = VERSION.matcher(text);
     if (!number.matches()) {
-      throw Problem.invalid("'since' must be a whole number, not '%.100s'".formatted(text));
+      throw Problem.invalid(
+          "'since' must be a whole number of up to 18 digits, not '%.100s'".formatted(text));
     }
     return Long.valueOf(number.group(1));
   }
