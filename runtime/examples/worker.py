@@ -15,10 +15,12 @@ def run(task):
         return {"error": repr(failure)}
 
 
+results = []
 while True:
     try:
-        for task in post("/v1/work", {"worker": "python", "kinds": ["reverse"], "wait": "20s"}):
-            post(f"/v1/tasks/{task['id']}/result", {"token": task["token"], **run(task)})
+        tasks = post("/v1/work", {"worker": "python", "kinds": ["reverse"], "wait": "20s", "results": results})
+        results = [{"id": task["id"], "token": task["token"], **run(task)} for task in tasks]
     except OSError as failure:  # the peer does not answer, or the lease has ended
         print(failure, file=sys.stderr)
+        results = []
         time.sleep(1)
