@@ -16,10 +16,11 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * Sends requests to a peer, and writes down what the peer accepts and answers. It knows nothing of
- * the server but HTTP.
+ * the server but HTTP. Each request and answer must also fit the {@link Contract}.
  *
  * <p>A request is written like {@code GET /v1/tasks/{id=t1}?wait=1s}, and JSON has single quotes.
  * Before a request, the recorder sends an unknown parameter or field, because the refusal names all
@@ -43,8 +44,10 @@ final class RouteRecorder {
 
   private final String url;
   private final Set<String> lines;
+  private final Contract contract;
 
-  RouteRecorder(String url, Set<String> lines) {
+  RouteRecorder(String url, Set<String> lines, Contract contract) {
+    this.contract = contract;
     this.url = url;
     this.lines = lines;
   }
@@ -62,12 +65,16 @@ final class RouteRecorder {
     return call(request).json(json).expect(200);
   }
 
+  /** A status, and the body if it is JSON. */
+  record Answer(int status, JsonNode json) {}
+
   /** One request. */
   final class Call {
     private final String method;
     private final String target;
     private final String route;
-    private final List<String> headers = new ArrayList<>();
+    private final Contract.Operation operation;
+    private final Map<String, String> headers = new TreeMap<>();
     private String type = "application/json";
     private String body = "";
     private boolean isJson;
@@ -79,6 +86,7 @@ final class RouteRecorder {
       method = parts[0];
       target = PLACEHOLDER.matcher(parts[1]).replaceAll("$2");
       route = PLACEHOLDER.matcher(request).replaceAll("{$1}").split("\\?", 2)[0];
+      operation = contract.operation(route);
     }
 
     Call json(String json) {
@@ -94,7 +102,7 @@ final class RouteRecorder {
     }
 
     Call header(String name, String value) {
-      headers.addAll(List.of(name, value));
+      headers.put(name, value);
       note("request header " + name.toLowerCase(Locale.ROOT));
       return this;
     }
@@ -113,16 +121,31 @@ final class RouteRecorder {
 
     /** Sends the request, and returns the answer if it is one JSON value. */
     JsonNode expect(int status) {
-      try {
-        if (status < 400) {
+      if (status < 400) {
+        assertEquals(List.of(), faults(), method + " " + target + " " + body);
+        try {
           recordRequest();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
         }
+      }
+      Answer answer = exchange();
+      assertEquals(status, answer.status(), method + " " + target + ": " + answer.json());
+      return answer.json();
+    }
+
+    /** Returns why the contract does not allow the request. */
+    List<String> faults() {
+      return operation.faultsOfRequest(target, headers, type, body);
+    }
+
+    /** Sends the request, whatever its answer is. */
+    Answer exchange() {
+      try {
         HttpResponse<InputStream> response = send(target, body);
         try (InputStream in = response.body()) {
-          if (response.statusCode() != status) {
-            assertEquals(status, response.statusCode(), method + " " + target + ": " + text(in));
-          }
-          return recordAnswer(response, detail -> note(status + " " + detail));
+          int status = response.statusCode();
+          return new Answer(status, recordAnswer(response, in, it -> note(status + " " + it)));
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -147,8 +170,11 @@ final class RouteRecorder {
       }
       // A task with an unknown field is accepted, and its answer has a warning as a new item.
       if (isJson && !route.equals("POST /v1/tasks")) {
-        known(target, "{\"%s\":1,%s".formatted(UNKNOWN, body.substring(1)))
-            .forEach(name -> note("request field " + name));
+        List<String> fields = known(target, "{\"%s\":1,%s".formatted(UNKNOWN, body.substring(1)));
+        fields.forEach(name -> note("request field " + name));
+        if (!fields.isEmpty()) {
+          assertEquals(operation.requestFields(), Set.copyOf(fields), route);
+        }
       }
     }
 
@@ -164,20 +190,25 @@ final class RouteRecorder {
       }
     }
 
-    private JsonNode recordAnswer(HttpResponse<InputStream> response, Consumer<String> notes)
+    private JsonNode recordAnswer(HttpResponse<?> response, InputStream in, Consumer<String> notes)
         throws IOException {
       String answerType = response.headers().firstValue("Content-Type").orElse("").split(";", 2)[0];
+      Consumer<String> check = operation.checkAnswer(response, answerType);
       notes.accept("type " + answerType);
       response.headers().map().keySet().stream()
           .map(name -> name.toLowerCase(Locale.ROOT))
           .filter(HEADERS.asMatchPredicate())
           .forEach(name -> notes.accept("header " + name));
       if (answerType.equals("text/event-stream")) {
-        recordEvents(response.body(), notes);
+        recordEvents(in, check, notes);
         return MissingNode.getInstance();
       }
-      String text = text(response.body());
-      if (!answerType.endsWith("json") || route.endsWith("/mcp")) { // the tools have their own list
+      String text = text(in);
+      if (!answerType.endsWith("json") || method.equals("HEAD")) {
+        return MissingNode.getInstance();
+      }
+      text.lines().forEach(check);
+      if (route.endsWith("/mcp") || route.endsWith("/openapi.json")) { // others define their JSON
         return MissingNode.getInstance();
       }
       List<JsonNode> values = text.lines().map(JsonShape::parse).toList();
@@ -191,7 +222,8 @@ final class RouteRecorder {
       return values.get(0);
     }
 
-    private void recordEvents(InputStream in, Consumer<String> notes) throws IOException {
+    private void recordEvents(InputStream in, Consumer<String> check, Consumer<String> notes)
+        throws IOException {
       BufferedReader stream = new BufferedReader(new InputStreamReader(in, UTF_8));
       String event = "";
       for (String line; (line = stream.readLine()) != null; ) {
@@ -200,8 +232,9 @@ final class RouteRecorder {
           notes.accept("event " + event);
         } else if (line.startsWith("data: ")) {
           String prefix = "event " + event + ": ";
-          JsonNode data = JsonShape.parse(line.substring("data: ".length()));
-          JsonShape.describe(data, field -> notes.accept(prefix + field));
+          String data = line.substring("data: ".length());
+          check.accept(data);
+          JsonShape.describe(JsonShape.parse(data), field -> notes.accept(prefix + field));
           if (event.equals(lastEvent)) {
             return;
           }
@@ -215,9 +248,7 @@ final class RouteRecorder {
               .timeout(Duration.ofSeconds(90))
               .method(method, HttpRequest.BodyPublishers.ofString(content))
               .header("Content-Type", type);
-      if (!headers.isEmpty()) {
-        request.headers(headers.toArray(String[]::new));
-      }
+      headers.forEach(request::header);
       try {
         return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
       } catch (InterruptedException e) {

@@ -1,6 +1,8 @@
 package dev.mesh.surface;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.events.PeerMode;
@@ -10,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Uses every HTTP route, and returns the lines of {@code routes.txt}. A new route needs a request
@@ -26,24 +29,31 @@ final class Routes {
   /** Sends requests to the real peer, whose answers are not recorded. */
   private final RouteRecorder unrecorded;
 
-  Routes(String url, SamplePeer samplePeer) {
-    peer = new RouteRecorder(url, lines);
-    unrecorded = new RouteRecorder(url, new HashSet<>());
-    samples = new RouteRecorder(samplePeer.url(), lines);
+  private final Contract contract;
+
+  Routes(String url, SamplePeer samplePeer, Contract contract) {
+    this.contract = contract;
+    peer = new RouteRecorder(url, lines, contract);
+    unrecorded = new RouteRecorder(url, new HashSet<>(), contract);
+    samples = new RouteRecorder(samplePeer.url(), lines, contract);
     beforeEvents = samplePeer.beforeEvents();
   }
 
   Set<String> use() {
     submitTasks();
+    awaitTasks();
     workOnTasks();
+    reportWithClaims();
     changeTasks();
     schedules();
     memory();
+    existingKeys();
     locks();
     decisions();
     observe();
     administer();
     refusals();
+    bounds();
     return lines;
   }
 
@@ -74,13 +84,60 @@ final class Routes {
     submit("{'kind':'nobody','payload':'a','afterAny':['t2'],'agree':{'of':3,'matching':2}}");
     both("GET /v1/tasks/{id=t1}?wait=60s");
     both("POST /v1/tasks", "{'id':'t1','kind':'echo','payloadBase64':'/w==','group':'g'}");
-    peer.call("POST /v1/tasks").header("traceparent", SPAN).json("{'kind':'echo'}").expect(202);
+    peer.call("POST /v1/tasks")
+        .header("traceparent", SPAN)
+        .header("tracestate", "a=1")
+        .json("{'kind':'traced'}")
+        .expect(202);
+    JsonNode traced = peer.ok("POST /v1/work", "{'worker':'w','kinds':['traced'],'wait':'60s'}");
+    assertEquals("a=1", traced.at("/0/tracestate").asText());
     peer.call("POST /v1/tasks")
         .body("application/x-ndjson", "{'kind':'echo'}\n{'kind':1}\n")
         .expect(200);
     both("GET /v1/tasks?status=completed&group=g&limit=10&after=a");
     both("GET /v1/tasks?ids=t1,unknown&wait=1s");
     both("GET /v1/tasks/{id=t1}/handler");
+  }
+
+  private void awaitTasks() {
+    String echo = "{'kind':'echo','payload':'a'}";
+    assertEquals("a", peer.ok("POST /v1/tasks?wait=60s", echo).path("result").asText());
+    samples.call("POST /v1/tasks?wait=1s").json(echo).expect(202);
+    peer.call("POST /v1/tasks?wait=1ms").json("{'kind':'nobody','after':['t2']}").expect(202);
+    JsonNode line =
+        peer.call("POST /v1/tasks?wait=60s").body("application/x-ndjson", echo).expect(200);
+    assertEquals("a", line.path("result").asText());
+    RouteRecorder.Call extra = peer.call("POST /v1/tasks").json("{'kind':'echo','customer':7}");
+    assertEquals(1, extra.faults().size()); // the contract knows only the named fields
+    assertTrue(extra.exchange().json().has("warning"));
+  }
+
+  private void reportWithClaims() {
+    String claim = "{'worker':'w','kinds':['chain'],'wait':'60s','results':[%s]}";
+    String result = "{'id':%s,'token':%s,%s}";
+    for (String outcome : List.of("'result':'a'", "'resultBase64':'/w=='", "'error':'no'")) {
+      submit("{'kind':'chain'}");
+      JsonNode first = peer.ok("POST /v1/work", claim.formatted("")).get(0);
+      submit("{'kind':'chain'}");
+      String done = result.formatted(first.get("id"), first.get("token"), outcome);
+      JsonNode second = peer.ok("POST /v1/work", claim.formatted(done)).get(0);
+      assertEquals(outcome.contains("error") ? "failed" : "completed", status(first));
+      assertEquals("running", status(second));
+
+      String stale = result.formatted(first.get("id"), 999_999, outcome);
+      String fresh = result.formatted(second.get("id"), second.get("token"), "'result':'b'");
+      JsonNode refusal =
+          peer.call("POST /v1/work").json(claim.formatted(stale + "," + fresh)).expect(409);
+      assertEquals(List.of(first.get("id")), refusal.get("refused").findValues("id"));
+      assertEquals("completed", status(second));
+    }
+  }
+
+  private String status(JsonNode task) {
+    return unrecorded
+        .ok("GET /v1/tasks/{id=%s}".formatted(task.get("id").asText()))
+        .path("status")
+        .asText();
   }
 
   private void workOnTasks() {
@@ -91,6 +148,7 @@ final class Routes {
     submit("{'id':'w2','kind':'other','payload':'a','retries':0}");
     String claim = "{'worker':'w','kinds':['outside'],'capabilities':['gpu'],'max':1,'wait':'60s',";
     JsonNode first = both("POST /v1/work", claim + "'lease':'60s'}").get(0);
+    assertEquals("a=1", first.path("tracestate").asText());
     String token = "{'token':" + first.get("token");
     both("POST /v1/tasks/{id=w1}/progress", token + ",'progress':'half'}");
     both("POST /v1/tasks/{id=w1}/result", token + ",'resultBase64':'/w=='}");
@@ -159,6 +217,16 @@ final class Routes {
     peer.call("GET" + all + "/{key=e}").expect(404);
   }
 
+  private void existingKeys() {
+    String key = " /v1/memory/{namespace=routes}/{key=h}";
+    peer.call("PUT" + key).header("If-Match", "*").expect(412);
+    peer.ok("PUT" + key);
+    peer.call("PUT" + key).header("If-Match", "*").body("text/plain", "h").expect(200);
+    peer.ok("HEAD" + key);
+    peer.call("DELETE" + key).header("If-Match", "*").expect(200);
+    peer.call("DELETE" + key).header("If-Match", "*").expect(412);
+  }
+
   private String session() {
     return peer.call("POST /v1/sessions")
         .json("{'timeout':'5m','owner':'o'}")
@@ -215,6 +283,13 @@ final class Routes {
     samples.call("GET /v1/live?name=/v1/kinds").until("name").expect(200);
     peer.ok("GET /metrics");
     peer.ok("GET /");
+    Stream.of("main.js", "page.css", "icon.svg")
+        .forEach(it -> unrecorded.ok("GET /page/{file=" + it + "}"));
+    peer.ok("GET /v1/openapi.json");
+    unrecorded
+        .call("POST /mcp")
+        .body("application/json", "{'jsonrpc':'2.0','method':'notifications/initialized'}")
+        .expect(202);
     peer.call("POST /mcp?tools=all&agent=a&swarm=default")
         .body("application/json", "{'jsonrpc':'2.0','id':1,'method':'tools/list'}")
         .expect(200);
@@ -250,6 +325,7 @@ final class Routes {
 
   private void refusals() {
     peer.call("POST /v1/tasks").json("{'kind':1}").expect(400);
+    peer.call("POST /v1/sessions").json("20").expect(400);
     peer.call("POST /v1/tasks").json("{'id':'t1','kind':'another'}").expect(409);
     peer.call("POST /v1/tasks").body("text/plain", "a").expect(415);
     peer.call("GET /v1/tasks/{id=unknown}").expect(404);
@@ -257,11 +333,18 @@ final class Routes {
     peer.call("GET /v1/schedules/{name=unknown}").expect(404);
     try (FakePeer starting = FakePeer.start()) {
       starting.become(PeerMode.STARTING);
-      RouteRecorder unready = new RouteRecorder(starting.url(), lines);
+      RouteRecorder unready = new RouteRecorder(starting.url(), lines, contract);
       unready.call("GET /v1/tasks").expect(503);
       unready.call("GET /v1/ready").expect(503);
       starting.become(PeerMode.READ_ONLY);
       unready.ok("GET /v1/peers");
     }
+  }
+
+  private void bounds() {
+    peer.call("POST /v1/tasks").body("application/json", " ".repeat((1 << 20) + 1)).expect(413);
+    peer.call("GET /v1/tasks?after=" + "a".repeat(70_000)).expect(414);
+    peer.call("POST /v1/tasks").header("tracestate", "a".repeat(40_000)).expect(431);
+    unrecorded.call("GET /v1/tasks").header("Origin", "https://example.org").expect(403);
   }
 }

@@ -1,10 +1,15 @@
 package dev.mesh.surface;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+
+import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueType;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.http.RawClient;
 import dev.mesh.node.TestNode;
 import dev.mesh.persistence.OldSettings;
 import java.io.IOException;
@@ -13,6 +18,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Compares what this build offers to scripts and programs with the lists in {@code
  * src/test/resources/surface}. A listed item must stay. {@code -Dmesh.surface.update=true} adds new
- * items to the lists.
+ * items to the lists. The routes must also keep their {@link Contract}.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SurfaceTest {
@@ -40,14 +46,19 @@ class SurfaceTest {
 
   private static final Pattern LABEL = Pattern.compile("[{,](\\w+)=\"");
 
+  /** The order of tests that leave data behind, which the lists would show. */
+  private static final int LAST = Order.DEFAULT + 1;
+
   @TempDir static Path folder;
   private static TestNode peer;
   private static SamplePeer samples;
+  private static Contract contract;
 
   @BeforeAll
   static void start() {
     peer = TestNode.start(folder.resolve("peer"), "");
     samples = new SamplePeer(folder.resolve("samples"));
+    contract = new Contract(peer.client(Credentials.NONE).get("/v1/openapi.json"));
     peer.mesh();
   }
 
@@ -75,7 +86,40 @@ class SurfaceTest {
   @Test
   @Order(1) // it lists all decisions and locks, so the other tests must not have added any
   void keepsRoutesAndTheirJson() throws IOException {
-    SurfaceList.named("routes").verify(new Routes(peer.node().url(), samples).use());
+    Set<String> lines = new Routes(peer.node().url(), samples, contract).use();
+    assertEquals(Set.of(), contract.unusedOperations(), "Routes needs a request for each of these");
+    SurfaceList.named("routes").verify(lines);
+  }
+
+  @Test
+  void theExamplesFitTheirSchemas() {
+    assertEquals(List.of(), contract.faultsOfExamples());
+  }
+
+  @Test
+  @Order(LAST)
+  void refusesNumbersAndDurationsOutOfRange() {
+    assertEquals("", String.join("\n", new Ranges(unrecorded()).faults()));
+  }
+
+  @Test
+  @Order(LAST)
+  void aLongPollWhoseClientHasGoneClaimsNothing() throws IOException {
+    String claim = "{'worker':'%s','kinds':['orphan'],'wait':'30s','lease':'1h'}";
+    try (RawClient gone = new RawClient(URI.create(peer.node().url()).getPort())) {
+      gone.post("/v1/work", claim.formatted("gone").replace('\'', '"'));
+      unrecorded().ok("POST /v1/work", "{'worker':'w','kinds':['orphan'],'wait':'100ms'}");
+      assertTimeout(Duration.ofSeconds(20), () -> gone.closeOutput().readRest());
+    }
+    unrecorded().call("POST /v1/tasks").json("{'id':'orphan','kind':'orphan'}").expect(202);
+
+    JsonNode claimed = unrecorded().ok("POST /v1/work", claim.formatted("next"));
+    assertEquals("orphan", claimed.at("/0/id").asText());
+    assertEquals(1, claimed.at("/0/attempt").asInt());
+  }
+
+  private static RouteRecorder unrecorded() {
+    return new RouteRecorder(peer.node().url(), new HashSet<>(), contract);
   }
 
   @Test

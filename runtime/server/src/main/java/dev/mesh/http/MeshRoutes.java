@@ -18,8 +18,9 @@ import java.util.stream.Stream;
  * The map of a peer's HTTP routes. Each group of routes has a class of its own, which the
  * constructor lists.
  *
- * <p>To add a route, write it in the class of its group, or write a new class and list it here. If
- * the route needs something new from the peer, add a method to {@link MeshApi}.
+ * <p>To add a route, write it in the class of its group, or write a new class and list it here.
+ * Then describe it for {@link OpenApiRoutes}. If the route needs something new from the peer, add a
+ * method to {@link MeshApi}.
  */
 final class MeshRoutes implements AutoCloseable {
   private final MetricRoutes metrics;
@@ -54,6 +55,7 @@ final class MeshRoutes implements AutoCloseable {
                 new TokenRoutes(tokens).routes(),
                 new BackupRoutes(mesh).routes(),
                 new PageRoutes().routes(),
+                new OpenApiRoutes(threads).routes(),
                 new LiveRoutes(this::read).routes())
             .flatMap(List::stream)
             .toList();

@@ -136,6 +136,11 @@ public enum Metric {
     return path;
   }
 
+  /** Returns one sentence that says what the metric measures. */
+  public String help() {
+    return help;
+  }
+
   boolean isCounter() {
     return exported.endsWith("_total");
   }

@@ -34,7 +34,13 @@ record NodeOperations(OperatorServices services, Optional<PbftService> pbft)
 
   @Override
   public CompletionStage<Bytes> readBackup(String id, PeerId peer, String file, long offset) {
-    return translated(services.backups().read(id, peer, file, offset));
+    return translated(services.backups().read(id, peer, file, offset))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedStage(
+                    Failures.unwrap(failure) instanceof IllegalArgumentException invalid
+                        ? Problem.invalid(invalid.getMessage())
+                        : failure));
   }
 
   @Override
