@@ -1,5 +1,6 @@
 package dev.mesh.groups;
 
+import dev.mesh.groups.calls.GroupCall;
 import dev.mesh.groups.calls.GroupRouter;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.protocols.GroupId;
@@ -9,6 +10,7 @@ import dev.mesh.protocols.directory.GroupStatus;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -17,12 +19,17 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 final class GroupRouters {
   private final ActorContext<?> context;
   private final ReplicaManager.Environment environment;
+  private final ActorRef<LinkedCalls.Command> links;
   private final Map<GroupId, ActorRef<GroupRouter.Command>> routers = new ConcurrentHashMap<>();
 
   /** For each group, the latest leader known to this peer's replica. */
   private final Map<GroupId, PeerId> leaders = new ConcurrentHashMap<>();
 
-  GroupRouters(ActorContext<?> context, ReplicaManager.Environment environment) {
+  GroupRouters(
+      ActorContext<?> context,
+      ReplicaManager.Environment environment,
+      ActorRef<LinkedCalls.Command> links) {
+    this.links = links;
     this.context = context;
     this.environment = environment;
   }
@@ -50,13 +57,22 @@ final class GroupRouters {
     return context.spawn(
         GroupRouter.create(
             new GroupRouter.Group(
-                group,
-                replicas,
-                peer -> environment.network().refs().at(peer, PeerActor.REPLICAS),
-                environment.host()::writeRefusal),
+                group, replicas, this::replicasAt, environment.host()::writeRefusal),
             environment.settings().calls()),
         "router-" + group,
         DispatcherSelector.fromConfig("mesh.replication.dispatcher"));
+  }
+
+  private Optional<Consumer<GroupCall>> replicasAt(PeerId peer) {
+    return environment
+        .network()
+        .refs()
+        .<GroupCall>at(peer, PeerActor.REPLICAS)
+        .map(
+            replicas ->
+                peer.equals(environment.self())
+                    ? replicas::tell
+                    : call -> links.tell(new LinkedCalls.Send(peer, replicas, call)));
   }
 
   /**

@@ -174,8 +174,8 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
     RaftLogStore logs =
         new RaftLogStore(environment.store(), environment.admission().mesh().origin());
     this.environment = environment;
-    this.routers = new GroupRouters(context, environment);
     this.streams = new ReplicaStreams(context, environment);
+    this.routers = new GroupRouters(context, environment, streams.calls());
     this.opener = new ReplicaOpener(environment, logs, streams, this::onStatus);
     this.held = new HeldReplicas(environment.store(), logs);
     this.directory = environment.directory();

@@ -50,8 +50,12 @@ public final class ReplicaProxy {
   }
 
   private Behavior<GroupCall> onCall(GroupCall call) {
-    replica(call.group()).ifPresentOrElse(replica -> replica.tell(call), () -> refuse(call));
+    pass(call);
     return Behaviors.same();
+  }
+
+  void pass(GroupCall call) {
+    replica(call.group()).ifPresentOrElse(replica -> replica.tell(call), () -> refuse(call));
   }
 
   /**

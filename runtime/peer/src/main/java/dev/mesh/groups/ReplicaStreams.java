@@ -1,5 +1,6 @@
 package dev.mesh.groups;
 
+import dev.mesh.groups.calls.CallFrame;
 import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.groups.link.LinkMessage;
@@ -17,6 +18,8 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Connects this peer's replicas to those of other peers. One event loop runs the replicas and their
@@ -24,13 +27,16 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * a group without a replica here are dropped.
  */
 final class ReplicaStreams implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaStreams.class);
+
   private final Store store;
   private final PeerAdmission admission;
   private final ReplicaProxy replicas;
   private final ServiceMessages services;
-  private final LinkTransport links;
   private final CoalescedHeartbeats heartbeats;
+  private final ActorRef<LinkedCalls.Command> calls;
 
+  private volatile LinkTransport links;
   private volatile ActorRef<LinkResolver.Command> resolver;
 
   /** Opens the streams; waits for the server socket. */
@@ -45,6 +51,11 @@ final class ReplicaStreams implements AutoCloseable {
     heartbeats =
         new CoalescedHeartbeats(
             loop, settings.raft().timing().idleHeartbeatMillis(), this::sendNow);
+    calls =
+        context.spawn(
+            LinkedCalls.create(new LinkedCalls.Streams(this::offerCall, this::sendReply), replicas),
+            "calls",
+            loop());
     links =
         LinkTransport.open(
             LinkTransport.Settings.of(
@@ -52,7 +63,7 @@ final class ReplicaStreams implements AutoCloseable {
                 admission.mesh().id(),
                 environment.self(),
                 settings.linkPort(),
-                settings.maxFrameBytes()),
+                Math.max(settings.maxFrameBytes(), remotingFrameBytes(context))),
             loop,
             host(WireTraffic.get(context.getSystem())));
     resolver =
@@ -63,6 +74,29 @@ final class ReplicaStreams implements AutoCloseable {
     network.links().forwardTo(resolver);
     services.sendOver(links);
     store.writeOn(Optional.of(links.afterSending()));
+  }
+
+  /** Returns the size of the largest message that remoting carries, and so of the largest reply. */
+  private static int remotingFrameBytes(ActorContext<?> context) {
+    String key = "pekko.remote.artery.advanced.maximum-frame-size";
+    return Math.toIntExact(context.getSystem().settings().config().getBytes(key));
+  }
+
+  ActorRef<LinkedCalls.Command> calls() {
+    return calls;
+  }
+
+  private boolean offerCall(PeerId to, Bytes frame) {
+    return !admission.isSilenced() && links.isOpenTo(to) && links.sendCall(to, frame);
+  }
+
+  private void sendReply(PeerId to, Bytes frame) {
+    if (!links.sendCall(to, frame)) {
+      LOG.error(
+          "An answer of {} bytes for {} is too large for one message, and is dropped",
+          frame.length(),
+          to);
+    }
   }
 
   /** Returns the dispatcher of replicas: the single thread that also serves their streams. */
@@ -83,6 +117,11 @@ final class ReplicaStreams implements AutoCloseable {
       @Override
       public void onMessage(PeerId from, Bytes message) {
         services.onMessage(from, message);
+      }
+
+      @Override
+      public void onCall(PeerId from, Bytes frame) {
+        calls.tell(new LinkedCalls.Received(from, CallFrame.fromBytes(frame)));
       }
 
       @Override

@@ -159,7 +159,7 @@ abstract class ThreeReplicas {
             new GroupRouter.Group(
                 GROUP,
                 new GroupRouter.Replicas(ALL, Optional.empty()),
-                id -> Optional.ofNullable(replicas.get(id)).map(ActorRef::narrow),
+                id -> Optional.ofNullable(replicas.get(id)).map(replica -> replica::tell),
                 Optional::empty),
             settings().calls()));
   }

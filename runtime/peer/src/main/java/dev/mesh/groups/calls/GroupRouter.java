@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -51,14 +52,14 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   /**
    * The group of a router.
    *
-   * @param replicaAt returns the address of a peer's replicas; empty if the peer is not known
+   * @param replicaAt returns the way to a peer's replicas; empty if the peer is not known
    * @param writeRefusal returns why this peer accepts no writes at the moment; empty if it accepts
    *     them
    */
   public record Group(
       GroupId id,
       Replicas replicas,
-      Function<PeerId, Optional<ActorRef<GroupCall>>> replicaAt,
+      Function<PeerId, Optional<Consumer<GroupCall>>> replicaAt,
       Supplier<Optional<String>> writeRefusal) {}
 
   private final TimerScheduler<Command> timers;
@@ -175,8 +176,8 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
 
   private Behavior<Command> onSend() {
     sendScheduled = false;
-    Optional<ActorRef<GroupCall>> leader = group.replicaAt().apply(target);
-    Optional<ActorRef<GroupCall>> own = replicas.here().flatMap(group.replicaAt());
+    Optional<Consumer<GroupCall>> leader = group.replicaAt().apply(target);
+    Optional<Consumer<GroupCall>> own = replicas.here().flatMap(group.replicaAt());
     Outgoing outgoing = new Outgoing();
     for (int left = toSend.size(); left > 0; left--) {
       long id = toSend.poll();
@@ -189,12 +190,12 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   private void send(
       long id,
       PendingCalls.Pending waiting,
-      Optional<ActorRef<GroupCall>> leader,
-      Optional<ActorRef<GroupCall>> own,
+      Optional<Consumer<GroupCall>> leader,
+      Optional<Consumer<GroupCall>> own,
       Outgoing outgoing) {
     boolean isOwn =
         waiting.call().kind == LocalCall.Kind.QUERY && own.isPresent() && !waiting.isRepeated();
-    Optional<ActorRef<GroupCall>> replica = isOwn ? own : leader;
+    Optional<Consumer<GroupCall>> replica = isOwn ? own : leader;
     if (replica.isEmpty()) {
       toSend.add(id);
     } else if (waiting.beginAttempt(isOwn ? replicas.here().get() : target, System.nanoTime())) {
@@ -208,9 +209,9 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     private final List<Long> reads = new ArrayList<>();
     private long bytes;
 
-    void add(long id, LocalCall call, ActorRef<GroupCall> replica) {
+    void add(long id, LocalCall call, Consumer<GroupCall> replica) {
       if (call.kind == LocalCall.Kind.QUERY) {
-        replica.tell(new GroupCall.Query(group.id(), id, call.atLeast, call.bytes, replies));
+        replica.accept(new GroupCall.Query(group.id(), id, call.atLeast, call.bytes, replies));
       } else if (call.kind == LocalCall.Kind.READ) {
         reads.add(id);
       } else {
@@ -222,14 +223,14 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
       }
     }
 
-    void flush(ActorRef<GroupCall> replica) {
+    void flush(Consumer<GroupCall> replica) {
       if (!commands.isEmpty()) {
-        replica.tell(new GroupCall.Propose(group.id(), List.copyOf(commands), replies));
+        replica.accept(new GroupCall.Propose(group.id(), List.copyOf(commands), replies));
         commands.clear();
         bytes = 0;
       }
       if (!reads.isEmpty()) {
-        replica.tell(new GroupCall.Read(group.id(), List.copyOf(reads), replies));
+        replica.accept(new GroupCall.Read(group.id(), List.copyOf(reads), replies));
         reads.clear();
       }
     }

@@ -68,6 +68,10 @@ final class Link {
     return peer;
   }
 
+  boolean isOpen() {
+    return state == State.CONNECTED && channel.orElseThrow().isWritable();
+  }
+
   boolean needsAddress() {
     return state == State.UNRESOLVED;
   }

@@ -25,7 +25,8 @@ import java.util.List;
  *       folder (8), receiver;
  *   <li>one or more Raft messages, each with the group (2) and the incarnation of the sending
  *       replica (8) before it;
- *   <li>a message of a service: {@value #SERVICE} (2), message.
+ *   <li>a message of a service: {@value #SERVICE} (2), message;
+ *   <li>a call for a group, or its reply: {@value #CALL} (2), call.
  * </ul>
  */
 final class LinkFrames {
@@ -38,6 +39,9 @@ final class LinkFrames {
    * Marks a message of a service; written in place of the group number. No group has this number.
    */
   private static final int SERVICE = 0xFFFF;
+
+  /** Marks a call for a group, or its reply. No group has this number either. */
+  private static final int CALL = 0xFFFE;
 
   private LinkFrames() {}
 
@@ -109,16 +113,28 @@ final class LinkFrames {
 
   /** Writes a message of a service, which names no group. */
   static ByteBuf service(ByteBufAllocator allocator, Bytes message) {
-    ByteBuf frame = allocator.buffer(Integer.BYTES + Short.BYTES + message.length());
-    return frame
-        .writeInt(Short.BYTES + message.length())
-        .writeShort(SERVICE)
-        .writeBytes(message.buffer());
+    return marked(allocator, SERVICE, message);
+  }
+
+  static ByteBuf call(ByteBufAllocator allocator, Bytes call) {
+    return marked(allocator, CALL, call);
+  }
+
+  private static ByteBuf marked(ByteBufAllocator allocator, int mark, Bytes message) {
+    int size = Integer.BYTES + Short.BYTES + message.length();
+    ByteBuf frame = allocator.buffer(size, size);
+    ByteBuffer out = frame.internalNioBuffer(0, size);
+    message.copyTo(out.putInt(Short.BYTES + message.length()).putShort((short) mark));
+    return frame.writerIndex(size);
   }
 
   static void read(byte[] frame, PeerId from, LinkTransport.Host host) throws IOException {
-    if (frame.length > Short.BYTES && ByteBuffer.wrap(frame).getShort() == (short) SERVICE) {
+    int mark = frame.length > Short.BYTES ? ByteBuffer.wrap(frame).getChar() : 0;
+    if (mark == SERVICE) {
       host.onMessage(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
+      return;
+    } else if (mark == CALL) {
+      host.onCall(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
       return;
     }
     BinaryReader in = new BinaryReader(Bytes.wrap(frame));

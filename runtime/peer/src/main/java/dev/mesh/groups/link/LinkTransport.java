@@ -139,6 +139,9 @@ public final class LinkTransport implements AutoCloseable {
     /** Receives a message of a service. */
     void onMessage(PeerId from, Bytes message);
 
+    /** Receives a call for a group, or the reply to one. */
+    default void onCall(PeerId from, Bytes frame) {}
+
     /** Learns that messages were handed to a stream, which may still lose them. */
     default void onSent(int messages) {}
 
@@ -280,6 +283,25 @@ public final class LinkTransport implements AutoCloseable {
   void send(PeerId to, Bytes message) {
     send(to, allocator -> LinkFrames.service(allocator, message));
     host.onSent(1);
+  }
+
+  /**
+   * Sends a call for a group, or the reply to one. It may be lost. Returns false instead if it is
+   * too large for a frame.
+   */
+  public boolean sendCall(PeerId to, Bytes call) {
+    if (call.length() > settings.maxFrameBytes() - Short.BYTES) {
+      return false;
+    }
+    send(to, allocator -> LinkFrames.call(allocator, call));
+    host.onSent(1);
+    return true;
+  }
+
+  /** Returns whether a message to a peer would leave now. */
+  public boolean isOpenTo(PeerId peer) {
+    Link link = links.get(peer);
+    return link != null && link.isOpen();
   }
 
   private void send(PeerId to, Link.Frame message) {

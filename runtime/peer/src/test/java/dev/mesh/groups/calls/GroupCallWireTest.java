@@ -85,6 +85,23 @@ class GroupCallWireTest {
         new GroupCall.Unknown(IDS));
   }
 
+  static Stream<CallFrame.Content> frames() {
+    return Stream.concat(
+        Stream.of(
+            new CallFrame.Commands(List.of(new GroupCall.Command(1, BYTES))),
+            new CallFrame.Reads(IDS)),
+        messages()
+            .filter(GroupCall.Reply.class::isInstance)
+            .map(it -> new CallFrame.Replied((GroupCall.Reply) it)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("frames")
+  void restoresEveryFrame(CallFrame.Content content) {
+    CallFrame frame = new CallFrame(GROUP, -7, content);
+    assertEquals(frame, CallFrame.fromBytes(frame.toBytes()));
+  }
+
   @ParameterizedTest
   @MethodSource("messages")
   void restoresEveryMessage(WireMessage message) throws Exception {

@@ -208,7 +208,7 @@ class GroupRouterTest {
             new GroupRouter.Group(
                 GroupId.META,
                 new GroupRouter.Replicas(List.of(A, B), Optional.of(A)),
-                id -> Optional.ofNullable(known.get(id)),
+                id -> Optional.ofNullable(known.get(id)).map(replica -> replica::tell),
                 refusal::get),
             settings));
   }
