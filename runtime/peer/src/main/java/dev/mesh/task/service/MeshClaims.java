@@ -2,7 +2,6 @@ package dev.mesh.task.service;
 
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.service.KeptSession;
-import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -40,10 +39,10 @@ final class MeshClaims implements TaskClaims {
   private static final Set<TaskStatus> FAILED = EnumSet.of(TaskStatus.QUEUED, TaskStatus.FAILED);
 
   private final LedgerClient ledger;
-  private final LockService sessions;
+  private final ClaimLeases<KeptSession> sessions;
   private final int maxResult;
 
-  MeshClaims(LedgerClient ledger, LockService sessions, int maxResult) {
+  MeshClaims(LedgerClient ledger, ClaimLeases<KeptSession> sessions, int maxResult) {
     this.ledger = ledger;
     this.sessions = sessions;
     this.maxResult = maxResult;
@@ -74,7 +73,7 @@ final class MeshClaims implements TaskClaims {
         .orElseGet(
             () ->
                 sessions
-                    .keep("worker " + claim.worker(), claim.lease())
+                    .open(claim.worker(), claim.lease())
                     .thenCompose(kept -> claimUnder(kept, claim, gone)))
         .exceptionallyCompose(MeshClaims::translate);
   }

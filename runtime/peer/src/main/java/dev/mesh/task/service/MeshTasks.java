@@ -55,6 +55,7 @@ public final class MeshTasks implements Tasks {
   private final Environment mesh;
   private final LedgerClient ledger;
   private final Handlers handlers;
+  private final TaskClaims claims;
   private final int maxPayload;
   private final NotifySettings notifications;
 
@@ -64,6 +65,16 @@ public final class MeshTasks implements Tasks {
     this.ledger = new LedgerClient(mesh.readOnly(), node, calls);
     this.handlers = handlers;
     this.maxPayload = settings.maxPayload();
+    this.claims =
+        new MeshClaims(
+            ledger,
+            new ClaimLeases<>(
+                new ClaimLeases.Environment<>(
+                    mesh.sessions()::keep,
+                    mesh.sessions()::renew,
+                    calls::runAfter,
+                    System::nanoTime)),
+            maxPayload);
     this.notifications = settings.notifications();
   }
 
@@ -114,15 +125,9 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<Submitted> enqueue(Task task) {
-    return enqueueAll(List.of(task))
-        .thenCompose(
-            outcomes ->
-                outcomes
-                    .get(0)
-                    .submitted()
-                    .map(CompletableFuture::completedStage)
-                    .orElseGet(
-                        () -> CompletableFuture.failedStage(outcomes.get(0).refusal().get())));
+    return enqueueOne(task)
+        .thenApply(
+            outcome -> outcome.submitted().orElseThrow(() -> outcome.refusal().orElseThrow()));
   }
 
   @Override
@@ -271,7 +276,7 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public TaskClaims claims() {
-    return new MeshClaims(ledger, mesh.sessions(), maxPayload);
+    return claims;
   }
 
   // ---- groups

@@ -40,13 +40,14 @@ final class PendingCalls {
 
   /** Returns the calls whose callers still wait, and marks these calls as sent. */
   List<Call> beginAttempts(List<Call> next) {
-    return next.stream()
-        .filter(
-            call -> {
-              TaskCall caller = calls.get(call.number());
-              return caller != null && caller.beginAttempt();
-            })
-        .toList();
+    List<Call> begun = new ArrayList<>(next.size());
+    for (Call call : next) {
+      TaskCall caller = calls.get(call.number());
+      if (caller != null && caller.beginAttempt()) {
+        begun.add(call);
+      }
+    }
+    return begun;
   }
 
   void answer(Answer answer) {
