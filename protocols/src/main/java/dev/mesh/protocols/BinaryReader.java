@@ -1,6 +1,5 @@
 package dev.mesh.protocols;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,11 +21,10 @@ public final class BinaryReader {
   }
 
   private final Bytes source;
-  private final ByteBuffer in;
+  private int position;
 
   public BinaryReader(Bytes source) {
     this.source = source;
-    this.in = source.buffer();
   }
 
   /**
@@ -43,7 +41,7 @@ public final class BinaryReader {
 
   public int u8() {
     need(Byte.BYTES);
-    return in.get() & 0xFF;
+    return source.at(position++) & 0xFF;
   }
 
   /**
@@ -62,13 +60,18 @@ public final class BinaryReader {
   }
 
   public int i32() {
-    need(Integer.BYTES);
-    return in.getInt();
+    return (int) number(Integer.BYTES);
   }
 
   public long i64() {
-    need(Long.BYTES);
-    return in.getLong();
+    return number(Long.BYTES);
+  }
+
+  private long number(int size) {
+    need(size);
+    long value = source.numberAt(position, size);
+    position += size;
+    return value;
   }
 
   public UUID uuid() {
@@ -83,8 +86,8 @@ public final class BinaryReader {
   public Bytes bytes() {
     int length = i32();
     need(length);
-    Bytes value = source.slice(in.position(), length);
-    in.position(in.position() + length);
+    Bytes value = source.slice(position, length);
+    position += length;
     return value;
   }
 
@@ -129,22 +132,24 @@ public final class BinaryReader {
   }
 
   public boolean hasMore() {
-    return in.hasRemaining();
+    return remaining() > 0;
   }
 
   /** Checks that nothing is left; call it after the last field. */
   public void end() {
-    if (in.hasRemaining()) {
-      throw new MalformedException(
-          "%d bytes are left after the last field".formatted(in.remaining()));
+    if (hasMore()) {
+      throw new MalformedException("%d bytes are left after the last field".formatted(remaining()));
     }
   }
 
   private void need(int size) {
-    if (size < 0 || in.remaining() < size) {
+    if (size < 0 || remaining() < size) {
       throw new MalformedException(
-          "%d bytes are expected at position %d of %d"
-              .formatted(size, in.position(), source.length()));
+          "%d bytes are expected at position %d of %d".formatted(size, position, source.length()));
     }
+  }
+
+  private int remaining() {
+    return source.length() - position;
   }
 }

@@ -50,6 +50,15 @@ public final class Bytes {
     return array[offset + Objects.checkIndex(index, length)];
   }
 
+  /** Reads a big-endian number of {@code size} bytes, which the caller knows to be there. */
+  long numberAt(int index, int size) {
+    long value = 0;
+    for (int i = offset + index, end = i + size; i < end; i++) {
+      value = value << Byte.SIZE | (array[i] & 0xFF);
+    }
+    return value;
+  }
+
   /** Returns {@code size} bytes from {@code from} on, without copying them. */
   public Bytes slice(int from, int size) {
     Objects.checkFromIndexSize(from, size, length);

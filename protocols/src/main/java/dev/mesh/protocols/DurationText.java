@@ -37,7 +37,7 @@ public final class DurationText {
     Matcher part = PART.matcher(text);
     Duration sum = Duration.ZERO;
     while (part.lookingAt()) {
-      sum = sum.plus(UNITS.get(part.group(2)).multipliedBy(Long.parseLong(part.group(1))));
+      sum = sum.plusMillis(UNITS.get(part.group(2)).toMillis() * Long.parseLong(part.group(1)));
       if (part.end() == text.length()) {
         return Optional.of(sum);
       }

@@ -128,9 +128,12 @@ final class LeaderState {
 
   /** Returns a voter that has lost its replica, if there is one. */
   Optional<PeerId> erasedVoter() {
-    return state.membership().voters().stream()
-        .filter(voter -> isReplicatingTo(voter) && followers.get(voter).isErased())
-        .findFirst();
+    for (PeerId voter : state.membership().voters()) { // a loop, because every flush asks
+      if (isReplicatingTo(voter) && followers.get(voter).isErased()) {
+        return Optional.of(voter);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the incarnation of a voter, or of a learner that has caught up. */

@@ -47,10 +47,8 @@ public final class EndedReader {
   }
 
   private static Answer find(Call call, String id, Optional<Bytes> records) {
-    return records.stream()
-        .flatMap(all -> EndedTasks.read(all).stream())
-        .filter(task -> task.id().equals(id))
-        .reduce((old, next) -> next)
+    return records
+        .flatMap(all -> EndedTasks.findLast(all, id))
         .<Answer>map(task -> new Answer.Found(call.number(), TaskView.of(task), true))
         .orElseGet(
             () ->

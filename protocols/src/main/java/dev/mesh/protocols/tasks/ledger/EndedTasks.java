@@ -187,6 +187,20 @@ public final class EndedTasks {
     return tasks;
   }
 
+  /** Returns the last record of a task on a page. Decodes no other record. */
+  public static Optional<TaskRecord> findLast(Bytes records, String id) {
+    Bytes wanted = Bytes.utf8(id);
+    BinaryReader in = new BinaryReader(records);
+    Bytes last = null;
+    while (in.hasMore()) {
+      Bytes record = in.bytes();
+      if (TaskRecord.hasId(record, wanted)) {
+        last = record;
+      }
+    }
+    return Optional.ofNullable(last).map(TaskRecord::fromBytes);
+  }
+
   // ---- forgetting
 
   /** Returns the bytes of all pages that are kept. */

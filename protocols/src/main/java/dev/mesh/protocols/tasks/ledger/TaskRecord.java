@@ -266,6 +266,11 @@ public record TaskRecord(
     end.ifPresent(it -> it.writeTo(out));
   }
 
+  /** Returns whether the binary form of a record has this id, which is in UTF-8. */
+  static boolean hasId(Bytes record, Bytes id) {
+    return new BinaryReader(record).bytes().equals(id);
+  }
+
   public static TaskRecord fromBytes(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
     String id = in.text();

@@ -118,6 +118,9 @@ public final class MemoryService {
 
   /** Returns a stage that fails if any of these writes is bound to a session that has ended. */
   CompletionStage<Void> checkSessions(List<WriteOptions> writes) {
+    if (writes.size() == 1 && writes.get(0).session().isEmpty()) {
+      return CompletableFuture.completedStage(null); // the usual write
+    }
     List<String> ids = writes.stream().flatMap(it -> it.session().stream()).distinct().toList();
     ids.forEach(id -> checkName("session", id));
     return sessions

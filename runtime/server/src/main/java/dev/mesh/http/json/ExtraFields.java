@@ -3,8 +3,8 @@ package dev.mesh.http.json;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.task.Task;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -33,8 +33,9 @@ public final class ExtraFields {
 
   /** Removes the extra fields of a task. Returns the warning, if there were any. */
   public static Optional<String> removeFrom(ObjectNode task) {
-    List<String> extra =
-        task.properties().stream().map(Map.Entry::getKey).filter(ExtraFields::isExtra).toList();
+    List<String> extra = new ArrayList<>();
+    task.fieldNames().forEachRemaining(extra::add);
+    extra.removeIf(name -> !isExtra(name));
     if (extra.isEmpty()) {
       return Optional.empty();
     }

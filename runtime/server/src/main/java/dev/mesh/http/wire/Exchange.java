@@ -4,6 +4,8 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.persistence.Errors;
+import dev.mesh.protocols.Bytes;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.socket.DuplexChannel;
@@ -299,9 +301,16 @@ public final class Exchange {
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
             HttpResponseStatus.valueOf(response.status()),
-            isHead ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(response.body().buffer()),
+            size == 0 ? Unpooled.EMPTY_BUFFER : copyOf(response.body()),
             headers,
             EmptyHttpHeaders.INSTANCE));
+  }
+
+  /** Copies a body into the kind of buffer that a socket needs. */
+  private ByteBuf copyOf(Bytes body) {
+    ByteBuf buffer = connection.channel.alloc().ioBuffer(body.length());
+    body.copyTo(buffer.internalNioBuffer(0, body.length()));
+    return buffer.writerIndex(body.length());
   }
 
   private void stream(Response response) {

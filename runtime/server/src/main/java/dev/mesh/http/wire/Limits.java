@@ -50,6 +50,6 @@ public record Limits(
 
   /** Returns how long a connection may stay open while no bytes pass. */
   Duration idleTimeout() {
-    return answerTimeout.multipliedBy(2);
+    return answerTimeout.plus(answerTimeout);
   }
 }
