@@ -4,8 +4,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.body.Json;
-import java.security.NoSuchAlgorithmException;
-import javax.net.ssl.SSLContext;
 
 /**
  * Initializes slow libraries on a second thread, so that they are ready when a starting peer needs
@@ -25,8 +23,7 @@ final class Preloading {
     try {
       ConfigFactory.defaultReference();
       Json.bytes(JsonNodeFactory.instance.objectNode());
-      SSLContext.getDefault().createSSLEngine(); // Pekko HTTP does this even without TLS
-    } catch (ConfigException | NoSuchAlgorithmException e) {
+    } catch (ConfigException e) {
       // the peer hits the same error later, and reports it
     }
   }

@@ -11,9 +11,7 @@ import scala.concurrent.duration.FiniteDuration;
 /**
  * The downing provider of launched nodes, set by {@code pekko.cluster.downing-provider-class}. This
  * provider removes no members. {@link PartitionActor} removes them, and only on the side of a
- * partition with a majority of the registered peers. The provider is used to start {@link
- * ClusterPace}: Pekko starts the provider's actor as a child of the cluster's core, which is where
- * {@link ClusterPace} has to run.
+ * partition with a majority of the registered peers.
  */
 public final class MeshDowningProvider extends DowningProvider {
   private final ActorSystem system;
@@ -29,6 +27,6 @@ public final class MeshDowningProvider extends DowningProvider {
 
   @Override
   public Option<Props> downingActorProps() {
-    return Option.apply(ClusterPace.props());
+    return Option.empty();
   }
 }
