@@ -1,12 +1,14 @@
 package dev.mesh.mcp;
 
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import io.modelcontextprotocol.common.McpTransportContext;
 import io.modelcontextprotocol.modern.JsonRpc;
 import io.modelcontextprotocol.modern.JsonRpc.JSONRPCRequest;
 import io.modelcontextprotocol.modern.JsonRpc.JSONRPCResponse;
@@ -36,7 +38,7 @@ final class Endpoint {
   CompletionStage<Response> answer(Agent agent, Exchange http, String body) {
     try {
       return JsonRpc.deserializeMessage(Sdk.JSON, body) instanceof JSONRPCRequest request
-          ? Sdk.toStage(answer(agent, http, request))
+          ? Sdk.toStage(answer(agent, http, request, Sdk.JSON.readValue(body, JsonNode.class)))
           : CompletableFuture.completedStage(Response.empty(202));
     } catch (IOException e) {
       if (e instanceof StreamConstraintsException limit) {
@@ -53,12 +55,14 @@ final class Endpoint {
     }
   }
 
-  private Mono<Response> answer(Agent agent, Exchange http, JSONRPCRequest request) {
-    Map<String, String> expected = MirroredHeaders.of(Sdk.tree(request));
+  private Mono<Response> answer(
+      Agent agent, Exchange http, JSONRPCRequest request, JsonNode message) {
+    McpTransportContext sender = Sdk.contextOf(agent, message);
+    Map<String, String> expected = MirroredHeaders.of(message);
     if (expected.isEmpty()
         && legacy.protocolVersions().containsAll(headers(http, MirroredHeaders.VERSION))) {
       return legacy
-          .answer(agent, request)
+          .answer(sender, request)
           .map(response -> JsonResponses.json(200, Sdk.tree(response)));
     }
     for (Map.Entry<String, String> header : expected.entrySet()) {
@@ -70,7 +74,7 @@ final class Endpoint {
                 .formatted(header.getKey(), header.getValue()));
       }
     }
-    return modern.answer(agent, request).map(Endpoint::write);
+    return modern.answer(sender, request).map(Endpoint::write);
   }
 
   /** Returns the decoded values of a header. A malformed value is returned as an empty string. */

@@ -1,8 +1,8 @@
 package dev.mesh.mcp;
 
-import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
 import dev.mesh.protocols.Spelling;
+import io.modelcontextprotocol.common.McpTransportContext;
 import io.modelcontextprotocol.modern.JsonRpc;
 import io.modelcontextprotocol.server.McpServer;
 import io.modelcontextprotocol.server.McpStatelessServerHandler;
@@ -45,13 +45,13 @@ final class LegacyServer implements McpStatelessServerTransport {
       server.toolCall(
           tool,
           (context, request) ->
-              Sdk.call(tools, context, request.name(), request.arguments())
+              Sdk.call(tools, context, request.name())
                   .map(result -> Sdk.JSON.convertValue(result, McpSchema.CallToolResult.class)));
     }
     server.build(); // calls setMcpHandler
   }
 
-  Mono<JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
+  Mono<JSONRPCResponse> answer(McpTransportContext sender, JsonRpc.JSONRPCRequest request) {
     if (request.method().equals(McpSchema.METHOD_TOOLS_LIST)) {
       return Mono.just(JSONRPCResponse.result(request.id(), Map.of("tools", listed)));
     }
@@ -65,8 +65,7 @@ final class LegacyServer implements McpStatelessServerTransport {
     return Mono.defer(
             () ->
                 handler.handleRequest(
-                    Sdk.contextOf(agent),
-                    Sdk.JSON.convertValue(request, McpSchema.JSONRPCRequest.class)))
+                    sender, Sdk.JSON.convertValue(request, McpSchema.JSONRPCRequest.class)))
         .onErrorResume(
             IllegalArgumentException.class,
             e ->

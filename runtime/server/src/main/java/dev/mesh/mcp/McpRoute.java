@@ -21,7 +21,7 @@ import java.util.concurrent.Executor;
  */
 public final class McpRoute {
   /** How many parsed forms of a message the SDK and the tools hold at once. */
-  private static final int TREES = 6;
+  private static final int TREES = 7;
 
   private final MeshApi mesh;
   private final Executor threads;
@@ -45,7 +45,7 @@ public final class McpRoute {
   }
 
   private CompletionStage<Response> answer(Call call) {
-    Agent agent = Agent.of(call.caller(), call.parameters());
+    Agent agent = Agent.of(call.caller(), call.parameters(), call.exchange().abandoned());
     byte[] body = call.body().toArray();
     call.reserveTrees(body, TREES);
     String message =

@@ -1,7 +1,7 @@
 package dev.mesh.mcp;
 
-import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import io.modelcontextprotocol.common.McpTransportContext;
 import io.modelcontextprotocol.modern.JsonRpc;
 import io.modelcontextprotocol.modern.McpSchema;
 import io.modelcontextprotocol.modern.server.McpAsyncResponse;
@@ -55,9 +55,9 @@ final class ModernServer implements McpAsyncToolRepository {
   /**
    * Answers a request. This server never streams results, so each request has exactly one response.
    */
-  Mono<JsonRpc.JSONRPCResponse> answer(Agent agent, JsonRpc.JSONRPCRequest request) {
+  Mono<JsonRpc.JSONRPCResponse> answer(McpTransportContext sender, JsonRpc.JSONRPCRequest request) {
     return server
-        .handle(Sdk.contextOf(agent), request)
+        .handle(sender, request)
         .map(
             it ->
                 it instanceof McpTransportResponse.Error error
@@ -78,7 +78,7 @@ final class ModernServer implements McpAsyncToolRepository {
 
   private Mono<McpAsyncResponse<McpSchema.CallToolOutcome>> call(
       McpRequestContext context, McpSchema.CallToolRequest request) {
-    return Sdk.call(tools, context.transportContext(), request.name(), request.arguments())
+    return Sdk.call(tools, context.transportContext(), request.name())
         .map(result -> result.put("resultType", McpSchema.ResultType.COMPLETE))
         .map(
             result ->

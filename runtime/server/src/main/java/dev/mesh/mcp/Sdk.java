@@ -27,12 +27,18 @@ final class Sdk {
   static final JsonSchemaValidator SCHEMAS = new DefaultJsonSchemaValidator();
 
   private static final String AGENT = "agent";
+  private static final String MESSAGE = "message";
   private static final String THROWN = "mesh.thrown";
 
   private Sdk() {}
 
-  static McpTransportContext contextOf(Agent agent) {
-    return McpTransportContext.create(Map.of(AGENT, agent));
+  /**
+   * Returns what the SDK passes on to a tool.
+   *
+   * @param message the request as it was sent; the SDK's own copy respells numbers
+   */
+  static McpTransportContext contextOf(Agent agent, JsonNode message) {
+    return McpTransportContext.create(Map.of(AGENT, agent, MESSAGE, message));
   }
 
   static Agent agentOf(McpTransportContext context) {
@@ -44,9 +50,10 @@ final class Sdk {
     return value == null ? JsonResponses.object() : JSON.convertValue(value, JsonNode.class);
   }
 
-  static Mono<ObjectNode> call(
-      Tools tools, McpTransportContext context, String name, Map<String, Object> arguments) {
-    return fromStage(tools.call(agentOf(context), name, (ObjectNode) tree(arguments)));
+  static Mono<ObjectNode> call(Tools tools, McpTransportContext context, String name) {
+    JsonNode sent = ((JsonNode) context.get(MESSAGE)).path("params").path("arguments");
+    ObjectNode arguments = sent instanceof ObjectNode object ? object : JsonResponses.object();
+    return fromStage(tools.call(agentOf(context), name, arguments));
   }
 
   /**

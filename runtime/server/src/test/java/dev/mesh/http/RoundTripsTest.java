@@ -15,6 +15,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that what a client sends comes back: in one round trip, and unchanged. */
 class RoundTripsTest extends RouteTest {
+  private static final String NUMBERS =
+      "[99999999999999.99,1e400,1.10,-0.0,123456789012345678901234567890]";
+
   @Test
   void answersASubmissionWithItsResult() throws Exception {
     HttpResponse<String> ended =
@@ -46,14 +49,23 @@ class RoundTripsTest extends RouteTest {
 
   @Test
   void keepsTheNumbersOfAPayload() throws Exception {
-    String numbers = "[99999999999999.99,1e400,1.10,-0.0,123456789012345678901234567890]";
     JsonNode task =
         json(
             send(
                 "POST",
                 "/v1/tasks?wait=5s",
-                "{\"kind\":\"echo\",\"payload\":%s}".formatted(numbers)));
-    assertEquals(numbers, task.path("result").asText());
+                "{\"kind\":\"echo\",\"payload\":%s}".formatted(NUMBERS)));
+    assertEquals(NUMBERS, task.path("result").asText());
+  }
+
+  @Test
+  void keepsTheNumbersOfAToolCall() throws Exception {
+    String call =
+        """
+        {"jsonrpc":"2.0","id":1,"method":"tools/call",
+         "params":{"name":"task_submit","arguments":{"id":"n","kind":"echo","payload":%s}}}""";
+    send("POST", "/mcp", call.formatted(NUMBERS));
+    assertEquals(NUMBERS, json(get("/v1/tasks/n?wait=5s")).path("result").asText());
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The sender of an MCP request, as identified by the request's token and URL query.
@@ -18,15 +19,21 @@ import java.util.Set;
  * @param seesAllTools whether {@code tools/list} has all tools; an agent can call all of them
  *     anyway
  * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
+ * @param gone completes if the agent leaves without waiting for the answer
  */
 public record Agent(
-    Caller caller, Optional<String> name, String swarm, Duration lease, boolean seesAllTools) {
+    Caller caller,
+    Optional<String> name,
+    String swarm,
+    Duration lease,
+    boolean seesAllTools,
+    CompletionStage<?> gone) {
   /**
    * Reads the query of a request.
    *
    * @throws Problem if the query is wrong, or if its agent name differs from the token's name
    */
-  public static Agent of(Caller caller, Map<String, String> query) {
+  public static Agent of(Caller caller, Map<String, String> query, CompletionStage<?> gone) {
     Json.refuseUnknownParameters(query, Set.of("agent", "swarm", "lease", "tools"));
     if (!query.getOrDefault("tools", "all").equals("all")) {
       throw Problem.invalid(
@@ -46,6 +53,7 @@ public record Agent(
             .map(name -> Roster.checkName("an agent", name)),
         Roster.checkName("a swarm", query.getOrDefault("swarm", SwarmKeys.DEFAULT_SWARM)),
         lease,
-        query.containsKey("tools"));
+        query.containsKey("tools"),
+        gone);
   }
 }

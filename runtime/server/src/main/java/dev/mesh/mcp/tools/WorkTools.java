@@ -143,7 +143,8 @@ final class WorkTools {
                 1,
                 call.waitTime(),
                 call.agent.lease(),
-                Optional.of(session)));
+                Optional.of(session)),
+            call.agent.gone());
   }
 
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
