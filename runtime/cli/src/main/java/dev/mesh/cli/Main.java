@@ -2,8 +2,11 @@ package dev.mesh.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mesh.cli.client.Arguments;
 import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.PlainText;
 import dev.mesh.cli.client.Terminal;
 import dev.mesh.cli.coordination.DecisionCommand;
 import dev.mesh.cli.coordination.LockCommand;
@@ -117,12 +120,13 @@ public final class Main implements Runnable {
     if (args.length > 0 && args[0].equals("up")) {
       Preloading.start();
     }
-    int exitCode =
-        execute(
-            new PrintWriter(System.out, true, UTF_8),
-            new PrintWriter(System.err, true, UTF_8),
-            args);
-    System.exit(exitCode);
+    PrintWriter err = new PrintWriter(System.err, true, UTF_8);
+    try {
+      System.exit(execute(new PrintWriter(System.out, true, UTF_8), err, Arguments.recover(args)));
+    } catch (CliException e) {
+      err.println("mesh: " + PlainText.of(e.getMessage()));
+      System.exit(ExitCode.of(e));
+    }
   }
 
   /** Runs one command in this process and returns its exit code. */
@@ -160,7 +164,7 @@ public final class Main implements Runnable {
   private static int reportWrongUsage(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
     PrintWriter err = command.getErr();
-    err.println("mesh: " + e.getMessage());
+    Console.of(command.getCommandSpec()).report("mesh: " + e.getMessage());
     CommandLine.UnmatchedArgumentException.printSuggestions(e, err);
     err.println("Try '" + command.getCommandSpec().qualifiedName() + " --help'.");
     return ExitCode.WRONG_USAGE;
@@ -169,7 +173,8 @@ public final class Main implements Runnable {
   private static int reportFailure(
       Exception e, CommandLine command, CommandLine.ParseResult parseResult) {
     boolean isForUsers = e instanceof CliException || e instanceof ClientException;
-    command.getErr().println("mesh: " + (isForUsers ? e.getMessage() : Failures.describe(e)));
+    Console.of(command.getCommandSpec())
+        .report("mesh: " + (isForUsers ? e.getMessage() : Failures.describe(e)));
     return ExitCode.of(e);
   }
 
