@@ -35,7 +35,7 @@ final class DecisionRoutes {
         Route.post(
             "/v1/decisions",
             call -> answer(201, decisions().propose(DecisionJson.parse(call.json())))),
-        Route.get("/v1/decisions", call -> list()),
+        Route.get("/v1/decisions", this::list).taking("voter"),
         Route.get("/v1/decisions/{id}", this::await).taking("wait"),
         Route.post(
             "/v1/decisions/{id}/votes",
@@ -65,9 +65,10 @@ final class DecisionRoutes {
     return answer(200, decisions().await(call.path("id"), wait));
   }
 
-  private CompletionStage<Response> list() {
-    return decisions()
-        .list()
+  private CompletionStage<Response> list(Call call) {
+    return call.parameter("voter")
+        .map(decisions()::awaitingVoteOf)
+        .orElseGet(decisions()::list)
         .thenApply(all -> all.stream().map(DecisionJson::write).toList())
         .thenApply(all -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(all)));
   }

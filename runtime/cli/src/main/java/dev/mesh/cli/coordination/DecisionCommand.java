@@ -39,11 +39,20 @@ public final class DecisionCommand implements Callable<Integer> {
           "Wait for the outcome. Exit codes: 0 approved, 1 rejected or expired, 4 still open.")
   private Duration wait;
 
+  @Option(
+      names = "--voter",
+      paramLabel = "NAME",
+      description = "List only the open decisions that wait for this voter.")
+  private String voter;
+
   @Override
   public Integer call() {
     if (id == null) {
       list();
       return ExitCode.DONE;
+    }
+    if (voter != null) {
+      throw CliException.wrongUsage("--voter selects among all decisions; leave out the id");
     }
     JsonNode decision = wait == null ? mesh.client().get(path(id)) : awaitOutcome();
     mesh.print(decision, details(decision));
@@ -70,7 +79,8 @@ public final class DecisionCommand implements Callable<Integer> {
     if (wait != null) {
       throw CliException.wrongUsage("--wait needs the id of a decision");
     }
-    JsonNode all = mesh.client().get("/v1/decisions");
+    String query = voter == null ? "" : "?voter=" + Urls.encode(voter);
+    JsonNode all = mesh.client().get("/v1/decisions" + query);
     Table table = new Table("decision", "type", "proposed", "status");
     all.forEach(
         it ->

@@ -159,6 +159,7 @@ class CoordinationCommandsTest {
     assertHas("cannot be changed", run(1, "vote --voter ada", id, "no"));
     assertHas("may not vote", run(1, "vote", id, "yes"));
     run(4, "decision --wait 100ms", id);
+    assertHas(id, run(0, "decision --voter bob"));
     assertHas("approved", run(0, "vote --voter bob", id, "yes"));
 
     assertEquals(Decision.Status.APPROVED, get(awaited).status());
