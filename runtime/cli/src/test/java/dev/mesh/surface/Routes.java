@@ -258,6 +258,7 @@ final class Routes {
     for (RouteRecorder each : List.of(peer, samples)) {
       each.call("POST /v1/decisions").json(proposal).expect(201);
     }
+    peer.ok("GET /v1/decisions?voter=v");
     both("POST /v1/decisions/{id=d}/votes", "{'voter':'v','approve':true}");
     both("GET /v1/decisions/{id=d}?wait=1s");
     both("GET /v1/decisions");

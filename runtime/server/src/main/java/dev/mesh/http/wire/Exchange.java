@@ -276,7 +276,7 @@ public final class Exchange {
     if (response.producer().isPresent() && !isHead) {
       stream(response);
     } else if (size <= SMALL_BYTES || memory.addResponse(size, isRepeatable())) {
-      send(response, isHead, size);
+      send(response, size);
     } else {
       fail(Reservation.exhausted());
     }
@@ -286,7 +286,7 @@ public final class Exchange {
     return head.method().equals(HttpMethod.GET);
   }
 
-  private void send(Response response, boolean isHead, int size) {
+  private void send(Response response, int size) {
     if (awaitsContinue) {
       connection.closeWhenIdle(); // the client may or may not send the body
     }
