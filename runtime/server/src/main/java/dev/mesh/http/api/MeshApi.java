@@ -1,6 +1,5 @@
 package dev.mesh.http.api;
 
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * The interface between the HTTP server and its peer. The server keeps running while the peer
