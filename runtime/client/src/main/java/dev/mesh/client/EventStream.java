@@ -87,7 +87,7 @@ public final class EventStream {
         Reason.UNAVAILABLE, "the peer sends nothing on its streams; name another peer with --mesh");
   }
 
-  private void readLine(String line) {
+  private void readLine(String line) throws IOException {
     if (line.startsWith(EVENT)) {
       event = line.substring(EVENT.length());
     } else if (line.startsWith(ID)) {
@@ -95,7 +95,12 @@ public final class EventStream {
     } else if (line.startsWith(DATA)) {
       ObjectNode data = parse(line.substring(DATA.length()));
       if (event.equals("error")) {
-        throw new ClientException(Reason.FAILED, data.path("message").asText());
+        String message = data.path("message").asText();
+        if (data.path("error").asText().equals("unavailable")) {
+          hasContent = false;
+          throw new IOException(message); // the peer is stopping, or replacing its actor system
+        }
+        throw new ClientException(Reason.FAILED, message);
       }
       lastId = id;
       listener.accept(event, data);

@@ -80,6 +80,16 @@ class WholeAnswerTest {
   }
 
   @Test
+  void aStreamOfAPeerThatEndsCountsAsBroken() {
+    String ended = "event: error\ndata: {\"error\":\"unavailable\",\"message\":\"ended\"}\n\n";
+    EventStream stream =
+        new EventStream(client(PATIENT, stallAfter(200, ended)), "/", (event, data) -> {});
+    List<String> notes = new ArrayList<>();
+    assertThrows(ClientException.class, () -> stream.follow(notes::add));
+    assertEquals(3, notes.size());
+  }
+
+  @Test
   void givesUpOnStreamsThatNeverSendALine() {
     EventStream stream =
         new EventStream(client(BRIEF, stallAfter(200, "")), "/", (event, data) -> {});
