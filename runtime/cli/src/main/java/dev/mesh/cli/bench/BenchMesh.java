@@ -180,20 +180,24 @@ final class BenchMesh implements AutoCloseable {
   private long syncs() {
     long all = 0;
     for (int peer = 0; peer < mesh.size(); peer++) {
-      all += send(port(peer).orElseThrow(), new byte[0]);
+      all += send(port(peer).orElseThrow(), BenchServer.SYNCS, new byte[0]);
     }
     return all;
   }
 
   /** Sends one command and returns the answer, or {@link BenchServer#FAILED} if there is none. */
   static long send(int port, byte[] payload) {
+    return send(port, 1, payload);
+  }
+
+  private static long send(int port, long number, byte[] payload) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CONNECT_MILLIS);
       socket.setSoTimeout(ANSWER_MILLIS);
       socket.setTcpNoDelay(true);
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       byte[] request = new byte[BenchServer.REQUEST_HEADER + payload.length];
-      ByteBuffer.wrap(request).putInt(payload.length).putLong(1).put(payload);
+      ByteBuffer.wrap(request).putInt(payload.length).putLong(number).put(payload);
       out.write(request);
       DataInputStream in = new DataInputStream(socket.getInputStream());
       in.readLong();

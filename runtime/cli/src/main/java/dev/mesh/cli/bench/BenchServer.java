@@ -21,11 +21,12 @@ import java.util.function.LongSupplier;
  *
  * <p>A request is a length (4 bytes), a request number (8 bytes) and a body of that length. A
  * response is the request number and the service's answer (8 bytes each). If the request fails,
- * {@link #FAILED} replaces the service's answer. A request without a body asks for the number of
- * fsyncs that this peer has done.
+ * {@link #FAILED} replaces the service's answer. The request number {@link #SYNCS} asks for the
+ * number of fsyncs that this peer has done.
  */
 public final class BenchServer {
   public static final long FAILED = -1;
+  static final long SYNCS = -1;
   static final int REQUEST_HEADER = Integer.BYTES + Long.BYTES;
   static final int ANSWER = 2 * Long.BYTES;
 
@@ -78,7 +79,7 @@ public final class BenchServer {
         }
         in.skipBytes(Integer.BYTES);
         long number = in.readLong();
-        if (length == 0) {
+        if (number == SYNCS) {
           answer(context, number, syncs.getAsLong());
         } else {
           byte[] body = new byte[length];
