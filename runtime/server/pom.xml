@@ -41,6 +41,7 @@
             <configuration>
               <includes>
                 <include>dev/mesh/http/Fake*</include>
+                <include>dev/mesh/http/RawClient*</include>
                 <include>**/*Fuzzer*</include>
               </includes>
             </configuration>

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.http.body.Json;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -28,7 +29,7 @@ public final class RawClient implements AutoCloseable {
   /** A response. The body of a stream is left unread. */
   public record Answer(int status, Map<String, String> headers, String body) {
     public JsonNode json() {
-      return RouteTest.parse(body);
+      return Json.readTree(body.getBytes(UTF_8));
     }
 
     public String error() {
