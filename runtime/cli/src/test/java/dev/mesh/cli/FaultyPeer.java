@@ -4,11 +4,11 @@ import dev.mesh.Mesh;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.node.MeshNode;
 import dev.mesh.persistence.store.StoreExtension;
+import dev.mesh.server.PeerServer;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
-import org.apache.pekko.actor.ActorSystem;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,7 +22,6 @@ final class FaultyPeer extends UpCommand {
     NONE,
     ERROR_IN_ACTORS,
     ERROR_IN_REPLICAS,
-    ERROR_IN_HTTP,
     ERROR_AT_START,
     ACTORS_END,
     HTTP_ENDS,
@@ -45,10 +44,9 @@ final class FaultyPeer extends UpCommand {
       case NONE -> {}
       case ERROR_IN_ACTORS -> overflow(mesh.system().executionContext());
       case ERROR_IN_REPLICAS -> overflow(EventLoop.of(mesh.system()).join());
-      case ERROR_IN_HTTP -> overflow(httpSystem(node).dispatcher());
       case ERROR_AT_START -> throw new NoClassDefFoundError("Missing");
       case ACTORS_END -> mesh.system().terminate();
-      case HTTP_ENDS -> httpSystem(node).terminate();
+      case HTTP_ENDS -> ((PeerServer) field(node, "server")).http().stop();
       case NO_MEMORY -> new Thread(() -> Arrays.fill(new long[1 << 30], 1)).start();
       case STORE_FAILS -> failStore(mesh.ready().toCompletableFuture().join());
     }
@@ -59,10 +57,6 @@ final class FaultyPeer extends UpCommand {
         () -> {
           throw new StackOverflowError();
         });
-  }
-
-  private static ActorSystem httpSystem(MeshNode node) {
-    return (ActorSystem) field(field(node, "http"), "system");
   }
 
   /** Puts the store into the state after a failed fsync, and then writes a value. */

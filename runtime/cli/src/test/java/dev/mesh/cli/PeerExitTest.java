@@ -56,7 +56,6 @@ class PeerExitTest {
   @ParameterizedTest
   @CsvSource({
     "ERROR_IN_ACTORS, because of a fatal error",
-    "ERROR_IN_HTTP, because of a fatal error",
     "ERROR_AT_START, This peer cannot start",
     "ACTORS_END, the actor system has ended by itself",
     "NO_MEMORY, OutOfMemoryError",
