@@ -48,6 +48,8 @@ class FuzzTest {
                 Jazzer.class.getName(),
                 "--target_class=" + target.getName(),
                 "--instrumentation_includes=dev.mesh.**",
+                // This hook fails in the queues of Netty's allocator.
+                "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.UnsafeSanitizer",
                 "-max_total_time=" + SECONDS,
                 "-timeout=60",
                 corpus.toString())

@@ -62,7 +62,7 @@ public final class ConnectionFuzzer {
     }
     channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
     channel.finish();
-    check(!output(channel).contains("HTTP/1.1 500"), "the server failed");
+    check(!output(channel).contains("\"error\":\"internal\""), "the server failed");
     check(
         exchanges.stream().allMatch(it -> it.ended().toCompletableFuture().isDone()),
         "an exchange is open");
