@@ -84,7 +84,7 @@ final class TaskRoutes {
   }
 
   private static String mediaType(Call call) {
-    String header = call.header("Content-Type").orElse("");
+    String header = call.header("Content-Type").orElse("none");
     int end = header.indexOf(';');
     return (end < 0 ? header : header.substring(0, end)).strip().toLowerCase(Locale.ROOT);
   }
@@ -96,7 +96,7 @@ final class TaskRoutes {
     CompletionStage<Tasks.Submitted> submitted = tasks.enqueue(traced(sent.task(), call));
     return wait.isEmpty()
         ? submitted.thenApply(it -> accepted(sent, it))
-        : submitted.thenCompose(it -> await(tasks, sent, it, wait.get()));
+        : submitted.thenCompose(it -> await(call, tasks, sent, it.view(), wait.get()));
   }
 
   private static Response accepted(ExtraFields.Submission sent, Tasks.Submitted submitted) {
@@ -110,14 +110,17 @@ final class TaskRoutes {
    * error, because the mesh has the task.
    */
   private static CompletionStage<Response> await(
-      Tasks tasks, ExtraFields.Submission sent, Tasks.Submitted submitted, Duration wait) {
+      Call call, Tasks tasks, ExtraFields.Submission sent, TaskView accepted, Duration wait) {
+    call.exchange().answerOnStop(() -> awaited(sent, accepted));
     return tasks
-        .await(submitted.view().id(), wait)
-        .exceptionally(failure -> submitted.view())
-        .thenApply(
-            view ->
-                JsonResponses.json(
-                    view.status().terminal() ? 200 : 202, sent.warnIn(TaskJson.write(view))));
+        .await(accepted.id(), wait)
+        .exceptionally(failure -> accepted)
+        .thenApply(view -> awaited(sent, view));
+  }
+
+  private static Response awaited(ExtraFields.Submission sent, TaskView view) {
+    return JsonResponses.json(
+        view.status().terminal() ? 200 : 202, sent.warnIn(TaskJson.write(view)));
   }
 
   /** Copies the request's trace headers to the task, unless the task names its own trace. */

@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,24 @@ class RoundTripsTest extends RouteTest {
     HttpResponse<String> open = send("POST", "/v1/tasks?wait=1ms", "{\"kind\":\"nobody\"}");
     assertEquals(202, open.statusCode());
     assertEquals("queued", json(open).path("status").asText());
+  }
+
+  @Test
+  void namesTheAcceptedTaskWhenThePeerStopsDuringTheWait() throws Exception {
+    try (RawClient client = new RawClient(peer.port())) {
+      client.post("/v1/tasks?wait=5s", "{\"id\":\"t\",\"kind\":\"nobody\"}");
+      Awaitility.await().until(() -> get("/v1/tasks/t").statusCode() == 200);
+      peer.close();
+      RawClient.Answer answer = client.read();
+      assertEquals(202, answer.status());
+      assertEquals("t", answer.json().path("id").asText());
+    }
+  }
+
+  @Test
+  void explainsTwoTasksOnOneLine() throws Exception {
+    String body = send("POST", "/v1/tasks", "{\"kind\":\"echo\"}{\"kind\":\"echo\"}").body();
+    assertTrue(body.contains("--data-binary"), body);
   }
 
   @Test

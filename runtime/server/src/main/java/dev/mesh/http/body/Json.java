@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ExactJson;
 import dev.mesh.http.api.Problem;
@@ -57,6 +58,10 @@ public final class Json {
   public static JsonNode readTree(byte[] json) {
     try {
       return MAPPER.readTree(json);
+    } catch (MismatchedInputException e) {
+      throw Problem.invalid(
+          "this is not JSON: more follows after the first value; send one value, or tasks as"
+              + " application/x-ndjson with one on each line (curl keeps lines with --data-binary)");
     } catch (JsonProcessingException e) {
       throw Problem.invalid("this is not JSON: " + e.getOriginalMessage().replaceAll(SOURCE, ""));
     } catch (IOException e) {

@@ -133,7 +133,8 @@ public final class JsonFields {
   }
 
   private static Problem notWhole(String name, JsonNode value) {
-    return Problem.invalid("'%s' must be a whole number, not %s".formatted(name, brief(value)));
+    String wanted = value.isIntegralNumber() ? "a whole number nearer to 0" : "a whole number";
+    return Problem.invalid("'%s' must be %s, not %s".formatted(name, wanted, brief(value)));
   }
 
   public static List<String> texts(JsonNode object, String name) {

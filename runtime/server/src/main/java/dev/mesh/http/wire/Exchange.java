@@ -62,6 +62,8 @@ public final class Exchange {
 
   private volatile Supplier<Optional<Problem>> objection = Optional::empty;
 
+  private volatile Optional<Supplier<Response>> earlyAnswer = Optional.empty();
+
   private BodyReader reader; // null while the body is not wanted
   private StreamedBody stream; // null unless the response is streamed
   private boolean isRead;
@@ -164,6 +166,11 @@ public final class Exchange {
     objection = check;
   }
 
+  /** Sets the response for the case that the server stops before the handler has answered. */
+  public void answerOnStop(Supplier<Response> response) {
+    earlyAnswer = Optional.of(response);
+  }
+
   Optional<Problem> objection() {
     return objection.get();
   }
@@ -173,7 +180,7 @@ public final class Exchange {
    */
   void interrupt(Problem problem) {
     if (stream == null) {
-      fail(problem);
+      earlyAnswer.ifPresentOrElse(it -> respond(it.get()), () -> fail(problem));
     } else if (!isSent) {
       connection.close();
     }
