@@ -1,5 +1,5 @@
 /**
- * The Model Context Protocol (MCP) at {@code /mcp}: the official SDK on Pekko HTTP. Begin with
+ * The Model Context Protocol (MCP) at {@code /mcp}: the official SDK behind one route. Begin with
  * {@link dev.mesh.mcp.McpRoute}. The server keeps no protocol state, so a client can switch to
  * another peer at any time. The tools are in {@code mcp.tools}.
  */
