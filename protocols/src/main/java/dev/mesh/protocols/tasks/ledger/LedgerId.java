@@ -1,0 +1,39 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import dev.mesh.protocols.tasks.ledger.EndedIndex.Hash;
+
+/**
+ * One of the ledgers of a mesh.
+ *
+ * @param number the number of this ledger, from 0
+ * @param count how many ledgers the mesh has, at most {@value #MAX_COUNT}
+ */
+public record LedgerId(int number, int count) {
+  public static final int MAX_COUNT = 64;
+
+  /** The ledger of a mesh that has only one. */
+  public static final LedgerId ONLY = new LedgerId(0, 1);
+
+  public LedgerId {
+    if (number < 0 || number >= count || count > MAX_COUNT) {
+      throw new IllegalArgumentException("there is no ledger %d of %d".formatted(number, count));
+    }
+  }
+
+  /**
+   * Returns the number of the ledger that keeps a task. Only the id up to its first colon counts,
+   * so a task shares its ledger with its children. Stored tasks depend on this function.
+   */
+  public static int numberOf(String id, int count) {
+    if (count == 1) {
+      return 0;
+    }
+    int colon = id.indexOf(':');
+    return Math.floorMod(Hash.of(colon < 0 ? id : id.substring(0, colon)).low(), count);
+  }
+
+  /** Returns whether this ledger keeps the task with this id. */
+  public boolean keeps(String id) {
+    return numberOf(id, count) == number;
+  }
+}
