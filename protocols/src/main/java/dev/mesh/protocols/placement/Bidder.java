@@ -20,6 +20,11 @@ public interface Bidder {
     return false;
   }
 
+  /** Returns whether the peer hosts this shard of {@link HashPlacement}. */
+  default boolean hosts(int shard) {
+    return false;
+  }
+
   /** Returns whether the peer can accept another task now. */
   boolean hasRoom();
 

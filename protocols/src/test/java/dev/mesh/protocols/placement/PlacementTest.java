@@ -165,7 +165,7 @@ class PlacementTest {
     HashPlacement rule = new HashPlacement(ring(peers));
     Optional<PeerId> owner =
         ring(peers)
-            .clockwise("t")
+            .clockwise("shard-" + HashPlacement.shardOf("t"))
             .filter(id -> able.stream().anyMatch(it -> it.bidder().peer().equals(id)))
             .findFirst();
     assertEquals(owner, rule.owner("t", able).map(Peer::peer));
