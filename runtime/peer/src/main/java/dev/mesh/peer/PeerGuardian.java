@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
@@ -50,7 +51,7 @@ import org.apache.pekko.cluster.typed.Subscribe;
  *   <li>{@link #discover}: discovery finds or founds the mesh.
  *   <li>{@link #onFounded}: the groups recover, and the partition judge starts.
  *   <li>{@link #serveIfReady}: the peer starts to take and run tasks once it is a cluster member,
- *       reaches a majority and knows the committed directory.
+ *       reaches a majority, and knows the committed directory and mesh time.
  * </ol>
  *
  * <p>{@link ProtocolActors} restarts the actors that can rebuild their state. If any other actor
@@ -83,6 +84,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private record Judged(Verdict verdict) implements Command {}
 
   private record IsUp() implements Command {}
+
+  private record ClockSettled() implements Command {}
 
   private record PeerFailed(PeerId peer, long incarnation) implements Command {}
 
@@ -178,6 +181,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .onMessage(Leave.class, this::onLeave)
         .onMessage(Retire.class, this::onRetire)
         .onMessage(IsUp.class, this::onUp)
+        .onMessage(ClockSettled.class, settled -> serveIfReady())
         .onMessage(PeerFailed.class, this::onPeerFailed)
         .onMessage(DirectoryChanged.class, this::onDirectoryChanged)
         .onMessage(AskLedger.class, this::onAskLedger)
@@ -251,6 +255,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
       lifecycle.fail(e);
       throw e;
     }
+    MeshClock.get(getContext().getSystem()).whenSettled(() -> self.tell(new ClockSettled()));
     protocols.startPartitionJudge(judged -> self.tell(new Judged(judged)));
     return serveIfReady();
   }
@@ -333,7 +338,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   }
 
   private Behavior<Command> serveIfReady() {
-    if (up && verdict.writable() && state.directory().isFounded() && !serving) {
+    boolean knowsTime = MeshClock.get(getContext().getSystem()).isSettled();
+    if (up && verdict.writable() && state.directory().isFounded() && knowsTime && !serving) {
       serving = true;
       serve();
       condition.onServing();

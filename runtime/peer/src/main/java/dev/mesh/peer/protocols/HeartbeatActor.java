@@ -1,5 +1,6 @@
 package dev.mesh.peer.protocols;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.state.HealthReport;
@@ -9,6 +10,8 @@ import dev.mesh.peer.state.PeerUpdate.HealthChanged;
 import dev.mesh.peer.state.PeerUpdate.PartitionJudged;
 import dev.mesh.peer.state.PeerUpdate.PeersStopping;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.clock.ClockAgreement;
+import dev.mesh.protocols.clock.ClockMessage;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.heartbeat.FailureDetector;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
@@ -41,13 +44,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hosts {@link FailureDetector}: watches the registered peers, publishes the results, and reports
- * each peer that a quorum has confirmed failed. Runs on the {@link #dispatcher}.
+ * each peer that a quorum has confirmed failed. Also hosts {@link ClockAgreement}, and sets the
+ * {@link MeshClock}. Runs on the {@link #dispatcher}.
  */
 public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatActor.class);
 
   /** The messages of this actor. */
-  public sealed interface Command permits HeartbeatWire, Updated, Tick {}
+  public sealed interface Command permits HeartbeatWire, ClockWire, Updated, Tick {}
 
   private record Updated(PeerUpdate update) implements Command {}
 
@@ -71,7 +75,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   record Environment(
       PeerContext peer,
       Supplier<Collection<Contact>> contacts,
-      Function<PeerId, Optional<ActorRef<HeartbeatWire>>> detectors,
+      Function<PeerId, Optional<ActorRef<Command>>> detectors,
       ReputationRecorder recorder,
       FailureListener listener) {}
 
@@ -80,6 +84,8 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private final HeartbeatSettings settings;
   private final FailureDetector detector;
   private final MisbehaviourLog misbehaviour;
+  private final ClockAgreement clocks;
+  private final MeshClock meshClock;
 
   private Set<PeerId> registry = Set.of();
   private Map<PeerId, Long> stopping = Map.of();
@@ -120,6 +126,8 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
     this.settings = peer.settings().heartbeat();
     this.detector = new FailureDetector(peer.id(), peer.incarnation(), settings);
     this.misbehaviour = new MisbehaviourLog(peer, environment.recorder());
+    this.clocks = new ClockAgreement(peer.id(), settings.interval());
+    this.meshClock = MeshClock.get(context.getSystem());
     peer.updates()
         .subscribe(
             context.messageAdapter(PeerUpdate.class, Updated::new),
@@ -131,6 +139,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessage(HeartbeatWire.class, it -> onHeartbeat(it.message()))
+        .onMessage(ClockWire.class, it -> onClockMessage(it.message()))
         .onMessage(Updated.class, this::onUpdated)
         .onMessage(Tick.class, tick -> onTick())
         .build();
@@ -139,6 +148,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private Behavior<Command> onUpdated(Updated updated) {
     if (updated.update() instanceof DirectoryChanged it) {
       registry = it.directory().peers().keySet();
+      afterClockStep(clocks.updatePeers(registry, MeshClock.ownClocks()));
       if (registry.equals(Set.of(peer.id()))) {
         updateWatched(); // a lone peer is its own majority, and need not wait for the next tick
       }
@@ -151,12 +161,28 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   }
 
   private Behavior<Command> onHeartbeat(Heartbeat message) {
+    afterClockStep(clocks.onHeard(message.from(), MeshClock.ownClocks()));
     handle(new Input.Received(System.nanoTime(), message));
     return this;
   }
 
+  private Behavior<Command> onClockMessage(ClockMessage message) {
+    afterClockStep(clocks.onMessage(message, MeshClock.ownClocks()));
+    return this;
+  }
+
+  private void afterClockStep(List<ClockAgreement.Send> sends) {
+    sends.forEach(it -> send(it.to(), ClockWire.of(it.message())));
+    meshClock.update(clocks.time());
+  }
+
+  private void send(PeerId to, Command message) {
+    environment.detectors().apply(to).ifPresent(there -> there.tell(message));
+  }
+
   private Behavior<Command> onTick() {
     updateWatched();
+    afterClockStep(clocks.onTick(MeshClock.ownClocks()));
     handle(new Input.Tick(System.nanoTime()));
     if (System.nanoTime() - publishedNanos >= settings.interval().toNanos()) {
       publish(report()); // refreshes the durations in the published report
@@ -217,8 +243,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
 
   private void execute(Effect effect) {
     if (effect instanceof Effect.Send it) {
-      HeartbeatWire message = HeartbeatWire.of(it.message());
-      environment.detectors().apply(it.to()).ifPresent(there -> there.tell(message));
+      send(it.to(), HeartbeatWire.of(it.message()));
     } else if (effect instanceof Effect.PeerSuspected it) {
       LOG.info("{} suspects {} and asks others to confirm", it.by(), it.peer());
       peer.record(

@@ -101,10 +101,10 @@ class HeartbeatActorTest {
     contacts.put(peer, new Contact(peer, incarnation, peer + ":1"));
   }
 
-  private Optional<ActorRef<HeartbeatWire>> path(PeerId from, PeerId to) {
+  private Optional<ActorRef<HeartbeatActor.Command>> path(PeerId from, PeerId to) {
     return cutOff.contains(from) || cutOff.contains(to)
         ? Optional.empty()
-        : Optional.of(actors.get(to).narrow());
+        : Optional.of(actors.get(to));
   }
 
   private static Stream<PeerId> others(PeerId than) {

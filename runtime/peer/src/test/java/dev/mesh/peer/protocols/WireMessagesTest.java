@@ -11,6 +11,7 @@ import dev.mesh.persistence.serialization.MeshSerializer;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.clock.ClockMessage;
 import dev.mesh.protocols.discovery.Announcement;
 import dev.mesh.protocols.discovery.ClusterReport;
 import dev.mesh.protocols.discovery.Contact;
@@ -83,6 +84,8 @@ class WireMessagesTest {
         new HeartbeatWire.Ponged(new Heartbeat.Pong(A, LIFE, 5, List.of(), List.of())),
         new HeartbeatWire.Asked(new Heartbeat.AskConfirmation(A, LIFE, B, LIFE)),
         new HeartbeatWire.Confirmed(new Heartbeat.Confirmation(A, LIFE, B, LIFE, true)),
+        ClockWire.of(new ClockMessage.Probe(A, -5)),
+        ClockWire.of(new ClockMessage.Reading(A, -5, 1_700_000_000_000L)),
         new OverlayActor.Linked(new OverlayMessage.Link(CANDIDATE, 3)),
         new OverlayActor.Unlinked(new OverlayMessage.Unlink(CANDIDATE, List.of())),
         new OverlayActor.Exchanged(
