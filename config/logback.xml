@@ -33,6 +33,8 @@
   <logger name="org.apache.pekko.remote.PhiAccrualFailureDetector" level="ERROR"/>
   <logger name="org.apache.pekko.io.TcpListener" level="OFF"/>
   <logger name="org.apache.pekko.persistence.Persistence" level="ERROR"/>
+  <logger name="org.apache.pekko.cluster.sharding" level="WARN"/>
+  <logger name="org.apache.pekko.cluster.singleton" level="WARN"/>
   <logger name="io.modelcontextprotocol" level="ERROR"/>
   <logger name="io.modelcontextprotocol.modern.server.McpServer" level="WARN"/>
   <root level="INFO">

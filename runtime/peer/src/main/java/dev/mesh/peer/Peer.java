@@ -10,6 +10,7 @@ import dev.mesh.pbft.PbftService;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.OpenCalls;
@@ -60,6 +61,7 @@ public final class Peer implements Extension {
   private final PeerState state;
   private final PeerLifecycle lifecycle = new PeerLifecycle();
   private final GossipHub gossip = new GossipHub();
+  private final Shards shards = new Shards();
   private final ActorRef<PeerGuardian.Command> guardian;
   private final MemoryService memory;
   private final ReplicatedGroups replicatedGroups;
@@ -108,7 +110,7 @@ public final class Peer implements Extension {
                 new PeerGuardian.Environment(
                     settings,
                     store,
-                    new TaskService.Services(memory, locks, evidence),
+                    new TaskService.Services(memory, locks, evidence, shards),
                     updates,
                     events,
                     gossip,
@@ -196,6 +198,10 @@ public final class Peer implements Extension {
 
   public GossipHub gossip() {
     return gossip;
+  }
+
+  public Shards shards() {
+    return shards;
   }
 
   public MemoryService memory() {

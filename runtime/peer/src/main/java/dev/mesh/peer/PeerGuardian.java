@@ -160,6 +160,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         environment.store(), (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
     protocols.startOperations(
         environment.store(), id -> tasks.map(it -> it.handlerOf(id)).orElse(RunningHandler.NONE));
+    environment.services().shards().start(context, peer);
     // The serializer must know this mesh before the first message arrives.
     metadata.mesh().ifPresent(known -> MeshIdentity.get(context.getSystem()).set(known.id()));
     cluster
@@ -318,6 +319,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
       }
     }
     tasks.ifPresent(TaskService::giveBack);
+    environment.services().shards().retire();
     groups.ifPresentOrElse(
         service -> service.retire(retire.done()), () -> retire.done().complete(null));
     return this;

@@ -6,6 +6,7 @@ import dev.mesh.groups.link.ServiceMessages;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.PeerContext;
+import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
@@ -66,7 +67,8 @@ final class TaskService {
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
 
   /** The other services of the peer that tasks use. */
-  record Services(MemoryService memory, LockService sessions, EvidenceLog evidence) {}
+  record Services(
+      MemoryService memory, LockService sessions, EvidenceLog evidence, Shards shards) {}
 
   private final ActorSystem<?> system;
   private final MeshSettings settings;

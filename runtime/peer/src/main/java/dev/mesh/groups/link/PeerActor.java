@@ -20,6 +20,8 @@ public enum PeerActor {
   CHECKPOINTS("checkpoints"),
   /** Answers {@code mesh doctor}, and returns the state of running handlers. */
   INSPECTION("inspection"),
+  /** Receives the messages for entities while their shards cannot move. */
+  STAND_INS("stand-ins"),
   /** Reports the health of this peer. */
   CONDITION("condition");
 

@@ -1,0 +1,97 @@
+package dev.mesh.peer.shards;
+
+import dev.mesh.peer.protocols.ClusterMembership;
+import dev.mesh.peer.protocols.PeerContext;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Ring;
+import dev.mesh.protocols.placement.HashPlacement;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.NoDowning;
+
+/** Derives the {@link Hosts} from Pekko's cluster and the peer's state. Not thread-safe. */
+final class HostFinder {
+  private final Cluster cluster;
+  private final PeerContext peer;
+  private final String role;
+  private Map<PeerId, String> zones = Map.of();
+  private HashPlacement ring = new HashPlacement(Ring.of(zones));
+
+  HostFinder(ActorSystem<?> system, PeerContext peer) {
+    this.cluster = Cluster.get(system);
+    this.peer = peer;
+    this.role = Region.role(cluster);
+  }
+
+  Hosts find() {
+    updateRing();
+    Map<PeerId, String> answering = new HashMap<>();
+    SortedSet<String> strangers = new TreeSet<>();
+    SortedSet<String> silent = new TreeSet<>();
+    Set<Member> unreachable = cluster.state().getUnreachable();
+    for (Member member : cluster.state().getMembers()) {
+      String address = ClusterMembership.hostPort(member.address());
+      Optional<PeerId> id = peer.refs().peerAt(address).filter(peer.state().registry()::contains);
+      if (member.status() != MemberStatus.up() || id.filter(peer::isStopping).isPresent()) {
+        continue;
+      }
+      if (id.isPresent() && isInReach(id.get()) && !unreachable.contains(member)) {
+        answering.put(id.get(), address);
+      } else if (id.isPresent()) {
+        silent.add(address);
+      } else if (member.hasRole(role)) {
+        strangers.add(address);
+      }
+    }
+    Map<PeerId, String> available = new HashMap<>(answering);
+    available.keySet().removeIf(id -> !canHost(id));
+    Optional<String> obstacle =
+        peer.settings().manageCluster() ? Optional.empty() : obstacle(strangers, silent);
+    return new Hosts(ring, Map.copyOf(available), obstacle, Set.copyOf(answering.values()));
+  }
+
+  private void updateRing() {
+    Map<PeerId, String> latest = peer.state().directory().ringZones();
+    if (!latest.equals(zones)) {
+      zones = latest;
+      ring = new HashPlacement(Ring.of(latest));
+    }
+  }
+
+  private boolean isInReach(PeerId id) {
+    return id.equals(peer.id()) || peer.state().reachable().contains(id);
+  }
+
+  private boolean canHost(PeerId id) {
+    boolean isReadOnly = id.equals(peer.id()) && peer.state().refusal().isPresent();
+    return !isReadOnly && zones.containsKey(id) && !zones.get(id).equals(Directory.WITNESS_ZONE);
+  }
+
+  private Optional<String> obstacle(Set<String> strangers, Set<String> silent) {
+    if (!strangers.isEmpty()) {
+      return Optional.of(
+          ("shards cannot move, because the application's cluster has members that are no peers"
+                  + " (%s); add \"%s\" to pekko.cluster.roles at all peers, and at no other member")
+              .formatted(String.join(", ", strangers), Region.PEER_ROLE));
+    } else if (silent.isEmpty()) {
+      return Optional.empty();
+    } else if (cluster.downingProvider() instanceof NoDowning) {
+      return Optional.of(
+          ("shards cannot move, because the application's cluster removes no dead member (%s);"
+                  + " set pekko.cluster.downing-provider-class, or down the member yourself")
+              .formatted(String.join(", ", silent)));
+    }
+    return Optional.of(
+        "shards cannot move until the application's cluster removes its silent members (%s)"
+            .formatted(String.join(", ", silent)));
+  }
+}

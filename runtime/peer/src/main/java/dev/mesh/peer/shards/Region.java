@@ -1,0 +1,141 @@
+package dev.mesh.peer.shards;
+
+import static org.apache.pekko.actor.ActorRef.noSender;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.sharding.ShardRegion;
+import org.apache.pekko.cluster.sharding.typed.ClusterShardingSettings;
+import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
+import org.apache.pekko.cluster.sharding.typed.ShardingMessageExtractor;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
+
+/**
+ * This peer's shard region of one {@link EntityType}: the set-up of Cluster Sharding. The settings
+ * are in {@code mesh-sharding.conf}; an application's own settings for sharding have no effect.
+ */
+final class Region<M> {
+  /** The optional role that marks the peers in a cluster that has other members, too. */
+  static final String PEER_ROLE = "mesh-peer";
+
+  /** Keeps the mesh's type names apart from those of an application. */
+  private static final String PREFIX = "dev.mesh.";
+
+  /** How long a stopping member tries to hand its coordinator over. */
+  private static final Duration HAND_OVER = Duration.ofSeconds(1);
+
+  private final ActorSystem<?> system;
+  private final ActorRef actor;
+
+  /** Starts the region. Blocks until Pekko has created its actors. */
+  Region(
+      ActorSystem<?> system,
+      EntityType<M> type,
+      IntFunction<Behavior<M>> behavior,
+      HomeAllocation allocation) {
+    Entity<M, ShardingEnvelope<M>> entity =
+        Entity.of(
+                EntityTypeKey.create(type.messages(), PREFIX + type.name()),
+                context -> behavior.apply(Integer.parseInt(context.getEntityId())))
+            .withMessageExtractor(new ShardForEachEntity<M>())
+            .withSettings(settings(system))
+            .withAllocationStrategy(allocation);
+    this.system = system;
+    this.actor = Adapter.toClassic(ClusterSharding.get(system).init(entity));
+  }
+
+  /**
+   * Returns the role of the members that take part. Without {@link #PEER_ROLE}, that is the role of
+   * the data centre, which Pekko gives to every member. Pekko starts one replicator for each role,
+   * with the settings of the first type. So a type without any role could take the durable storage
+   * away from an application's remembered entities.
+   */
+  static String role(Cluster cluster) {
+    return cluster.getSelfRoles().contains(PEER_ROLE)
+        ? PEER_ROLE
+        : "dc-" + cluster.selfDataCenter();
+  }
+
+  private static ClusterShardingSettings settings(ActorSystem<?> system) {
+    ClassLoader loader = Region.class.getClassLoader();
+    Config config =
+        ConfigFactory.parseResources(loader, "mesh-sharding.conf")
+            .withFallback(
+                ConfigFactory.defaultReference(loader).getConfig("pekko.cluster.sharding"));
+    return ClusterShardingSettings.fromConfig(config).withRole(role(Cluster.get(system)));
+  }
+
+  void tell(int number, M message) {
+    actor.tell(new ShardingEnvelope<>(Integer.toString(number), message), noSender());
+  }
+
+  /** Starts an entity, and has its shard allocated first if need be. */
+  void wake(int number) {
+    actor.tell(
+        new ShardRegion.StartEntity(Integer.toString(number)),
+        Adapter.toClassic(system.ignoreRef()));
+  }
+
+  /**
+   * Stops the region without a hand-off; the coordinator then allocates its shards elsewhere. The
+   * next coordinator starts when this member is removed. Only if the cluster has a removal margin,
+   * which would delay that, does the stop wait for a hand-over of the coordinator.
+   */
+  void stop() {
+    actor.tell(PoisonPill.getInstance(), noSender());
+    Cluster cluster = Cluster.get(system);
+    if (cluster.downingProvider().downRemovalMargin().toMillis() == 0
+        || cluster.state().members().size() <= 1) {
+      stopCoordinator();
+      return;
+    }
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseClusterExiting(),
+            "mesh-stops-coordinator",
+            () -> {
+              system
+                  .scheduler()
+                  .scheduleOnce(HAND_OVER, this::stopCoordinator, system.executionContext());
+              return CompletableFuture.completedStage(Done.getInstance());
+            });
+  }
+
+  private void stopCoordinator() {
+    system
+        .classicSystem()
+        .actorSelection(actor.path().parent().child(actor.path().name() + "Coordinator"))
+        .tell(PoisonPill.getInstance(), noSender());
+  }
+
+  private static final class ShardForEachEntity<M>
+      extends ShardingMessageExtractor<ShardingEnvelope<M>, M> {
+    @Override
+    public String entityId(ShardingEnvelope<M> envelope) {
+      return envelope.entityId();
+    }
+
+    @Override
+    public String shardId(String entityId) {
+      return entityId;
+    }
+
+    @Override
+    public M unwrapMessage(ShardingEnvelope<M> envelope) {
+      return envelope.message();
+    }
+  }
+}
