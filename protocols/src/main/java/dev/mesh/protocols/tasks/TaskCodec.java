@@ -289,6 +289,7 @@ public final class TaskCodec {
     out.texts(bid.kinds());
     out.texts(bid.capabilities());
     out.list(bid.performance().entrySet(), (it, to) -> it.getValue().writeTo(to.text(it.getKey())));
+    out.list(bid.shards(), (shard, to) -> to.i32(shard));
   }
 
   private static StandingBid readBid(BinaryReader in) {
@@ -303,7 +304,14 @@ public final class TaskCodec {
       performance.put(in.text(), Performance.readFrom(in));
     }
     return new StandingBid(
-        number, Set.copyOf(kinds), Set.copyOf(capabilities), slots, queue, resources, performance);
+        number,
+        Set.copyOf(kinds),
+        Set.copyOf(capabilities),
+        slots,
+        queue,
+        resources,
+        performance,
+        Set.copyOf(in.list(BinaryReader::i32)));
   }
 
   public static void write(Orders orders, BinaryWriter out) {

@@ -48,6 +48,7 @@ public record WorkerReport(
    * @param queue the number of further tasks that may wait at the peer
    * @param resources the free share of processor time or memory, whichever is smaller
    * @param performance the peer's recent runs, by kind
+   * @param shards the shards of hash placement that the peer hosts
    */
   public record StandingBid(
       long number,
@@ -56,11 +57,25 @@ public record WorkerReport(
       int slots,
       int queue,
       double resources,
-      Map<String, Performance> performance) {
+      Map<String, Performance> performance,
+      Set<Integer> shards) {
     public StandingBid {
       kinds = Set.copyOf(kinds);
       capabilities = Set.copyOf(capabilities);
       performance = Map.copyOf(performance);
+      shards = Set.copyOf(shards);
+    }
+
+    /** Creates the bid of a peer that hosts no shard. */
+    public StandingBid(
+        long number,
+        Set<String> kinds,
+        Set<String> capabilities,
+        int slots,
+        int queue,
+        double resources,
+        Map<String, Performance> performance) {
+      this(number, kinds, capabilities, slots, queue, resources, performance, Set.of());
     }
   }
 

@@ -54,8 +54,8 @@ final class WorkerAccount implements Bidder {
   }
 
   /**
-   * Updates the worker's state from a report. Returns whether the worker's slots, kinds or
-   * capabilities have changed.
+   * Updates the worker's state from a report. Returns whether the worker's slots, kinds,
+   * capabilities or shards have changed.
    */
   boolean update(WorkerReport report, double latestReputation) {
     reputation = latestReputation;
@@ -69,7 +69,8 @@ final class WorkerAccount implements Bidder {
     bidIsNew = true;
     return bid.slots() != before.slots()
         || !bid.kinds().equals(before.kinds())
-        || !bid.capabilities().equals(before.capabilities());
+        || !bid.capabilities().equals(before.capabilities())
+        || !bid.shards().equals(before.shards());
   }
 
   // ---- awards
@@ -170,6 +171,11 @@ final class WorkerAccount implements Bidder {
   @Override
   public Set<String> capabilities() {
     return bid.capabilities();
+  }
+
+  @Override
+  public boolean hosts(int shard) {
+    return bid.shards().contains(shard);
   }
 
   @Override
