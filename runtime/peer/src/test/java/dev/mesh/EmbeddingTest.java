@@ -10,7 +10,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.Restore;
-import dev.mesh.peer.MeshSettings;
+import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.Stages;
 import dev.mesh.task.Task;

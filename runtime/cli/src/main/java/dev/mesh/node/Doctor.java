@@ -2,7 +2,7 @@ package dev.mesh.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.peer.MeshSettings;
+import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.store.Store;

@@ -9,6 +9,7 @@ import dev.mesh.peer.protocols.DiscoveryActor;
 import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.OpenCalls;
@@ -116,7 +117,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private final ProtocolActors protocols;
   private final ConditionPublisher condition;
   private Optional<GroupService> groups = Optional.empty();
-  private volatile Optional<TaskService> tasks = Optional.empty(); // InspectionActor reads it, too
+  private volatile Optional<TaskService> tasks = Optional.empty(); // HandlerActor reads it, too
   private Optional<Leave> leaving = Optional.empty();
   private Verdict verdict = Verdict.NOT_JUDGED;
   private boolean up;

@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.peer.operations.OperatorServices;
 import dev.mesh.task.Tasks;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

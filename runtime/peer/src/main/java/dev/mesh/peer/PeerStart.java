@@ -1,8 +1,9 @@
 package dev.mesh.peer;
 
 import com.typesafe.config.Config;
-import dev.mesh.peer.UnusedSettings.Http;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.peer.settings.UnusedSettings;
+import dev.mesh.peer.settings.UnusedSettings.Http;
 import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.SettingWarning;
 import dev.mesh.persistence.store.StoreExtension;

@@ -3,6 +3,8 @@ package dev.mesh.peer;
 import dev.mesh.backup.CheckpointActor;
 import dev.mesh.groups.ReplicaManager;
 import dev.mesh.groups.link.PeerActor;
+import dev.mesh.peer.operations.HandlerActor;
+import dev.mesh.peer.operations.PeerHealthActor;
 import dev.mesh.peer.protocols.DiscoveryActor;
 import dev.mesh.peer.protocols.GossipActor;
 import dev.mesh.peer.protocols.GossipHub;
@@ -80,8 +82,8 @@ final class ProtocolActors {
 
   /** Starts the actors that serve operators. */
   void startOperations(Store store, Function<String, RunningHandler> handlerOfTask) {
-    guardian.spawn(
-        restarting(InspectionActor.create(peer, handlerOfTask)), PeerActor.INSPECTION.path());
+    guardian.spawn(restarting(InspectionActor.create(peer)), PeerActor.INSPECTION.path());
+    guardian.spawn(restarting(HandlerActor.create(handlerOfTask)), PeerActor.HANDLERS.path());
     guardian.spawn(
         restarting(CheckpointActor.create(peer.state(), store)),
         PeerActor.CHECKPOINTS.path(),

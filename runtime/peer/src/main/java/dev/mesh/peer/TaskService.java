@@ -6,6 +6,7 @@ import dev.mesh.groups.link.ServiceMessages;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.PeerContext;
+import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.peer.MeshSettings;
+import dev.mesh.peer.settings.MeshSettings;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

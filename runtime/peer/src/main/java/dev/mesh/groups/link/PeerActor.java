@@ -18,8 +18,10 @@ public enum PeerActor {
   LINKS("links"),
   /** Serves this peer's part of a backup. */
   CHECKPOINTS("checkpoints"),
-  /** Answers {@code mesh doctor}, and returns the state of running handlers. */
+  /** Answers {@code mesh doctor}. */
   INSPECTION("inspection"),
+  /** Returns the state of running handlers. */
+  HANDLERS("handlers"),
   /** Receives the messages for entities while their shards cannot move. */
   STAND_INS("stand-ins"),
   /** Reports the health of this peer. */

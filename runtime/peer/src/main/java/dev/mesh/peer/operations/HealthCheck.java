@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.operations;
 
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
@@ -44,7 +44,7 @@ public final class HealthCheck {
   /**
    * @param timeout how long to wait for the answer of a peer
    */
-  HealthCheck(
+  public HealthCheck(
       PeerId self,
       OpenCalls calls,
       PeerRefs refs,
@@ -84,13 +84,13 @@ public final class HealthCheck {
 
   /** Asks a peer for the state of a task's handler. The stage does not fail. */
   public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
-    return refs.<InspectionActor.Command>at(peer, PeerActor.INSPECTION)
+    return refs.<HandlerActor.Ask>at(peer, PeerActor.HANDLERS)
         .map(
             there ->
                 calls
-                    .<InspectionActor.Command, InspectionActor.HandlerState>ask(
-                        there, replyTo -> new InspectionActor.GetHandler(task, replyTo), timeout)
-                    .thenApply(InspectionActor.HandlerState::handler)
+                    .<HandlerActor.Ask, HandlerActor.Answer>ask(
+                        there, replyTo -> new HandlerActor.Ask(task, replyTo), timeout)
+                    .thenApply(HandlerActor.Answer::handler)
                     .exceptionally(silence -> RunningHandler.NONE))
         .orElse(CompletableFuture.completedStage(RunningHandler.NONE));
   }

@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.settings;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.peer.UnusedSettings.Http;
-import dev.mesh.peer.UnusedSettings.Situation;
+import dev.mesh.peer.settings.UnusedSettings.Http;
+import dev.mesh.peer.settings.UnusedSettings.Situation;
 import dev.mesh.persistence.SettingWarning;
 import dev.mesh.protocols.PeerId;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.operations;
 
 import dev.mesh.groups.ReplicaManager;
 import dev.mesh.groups.admin.GroupOperations;
@@ -42,7 +42,7 @@ public final class MajorityRecovery {
   /**
    * @param onSystemObsolete called with the reason why this peer needs a new actor system
    */
-  MajorityRecovery(
+  public MajorityRecovery(
       PeerContext peer,
       PeerMetadata metadata,
       FoundedMesh mesh,

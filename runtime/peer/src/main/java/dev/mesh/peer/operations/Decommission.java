@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.operations;
 
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * up if too few other peers are reachable to take over the replicas. This actor has no time limit;
  * the caller enforces one.
  */
-final class Decommission extends AbstractBehavior<Decommission.Command> {
+public final class Decommission extends AbstractBehavior<Decommission.Command> {
   private static final Duration CHECK_EVERY = Duration.ofMillis(200);
 
   /**
@@ -35,7 +35,7 @@ final class Decommission extends AbstractBehavior<Decommission.Command> {
    */
   private static final int MAX_BLOCKED_CHECKS = 10;
 
-  sealed interface Command {}
+  public sealed interface Command {}
 
   private enum Check implements Command {
     INSTANCE
@@ -52,7 +52,7 @@ final class Decommission extends AbstractBehavior<Decommission.Command> {
    * @param propose sends a command to group 0; its stages end within a time limit
    * @param outcome completes empty when the peer has left, or with the reason why it cannot leave
    */
-  record Environment(
+  public record Environment(
       PeerId self,
       Supplier<Directory> directory,
       Supplier<Set<PeerId>> reachable,
@@ -66,7 +66,7 @@ final class Decommission extends AbstractBehavior<Decommission.Command> {
   /** Consecutive checks without progress. */
   private int blockedChecks;
 
-  static Behavior<Command> create(Environment environment) {
+  public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(

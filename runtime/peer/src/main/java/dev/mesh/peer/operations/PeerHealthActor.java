@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.operations;
 
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireMessage;
@@ -23,7 +23,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * Answers {@link HealthCheck}: whether this peer takes work, and the state of its disk and
  * certificate.
  */
-final class PeerHealthActor {
+public final class PeerHealthActor {
   /** The used share of the disk above which the peer warns. */
   private static final double DISK_WARNING_SHARE = 0.85;
 
@@ -42,12 +42,12 @@ final class PeerHealthActor {
   }
 
   /** A question from any peer, this one included. */
-  record Ask(ActorRef<Answer> replyTo) implements WireMessage {}
+  public record Ask(ActorRef<Answer> replyTo) implements WireMessage {}
 
   record Answer(PeerId peer, PeerCheck check) implements WireMessage {}
 
   /** Creates the actor. It reads the disk's free space, so its dispatcher must allow blocking. */
-  static Behavior<Ask> create(PeerState state, Store store, Optional<PeerKeys> keys) {
+  public static Behavior<Ask> create(PeerState state, Store store, Optional<PeerKeys> keys) {
     PeerHealthActor actor = new PeerHealthActor(state, store, keys);
     return Behaviors.receiveMessage(
         ask -> {

@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.operations;
 
 import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.protocols.GroupId;

@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.settings;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

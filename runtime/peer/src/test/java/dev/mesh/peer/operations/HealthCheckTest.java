@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

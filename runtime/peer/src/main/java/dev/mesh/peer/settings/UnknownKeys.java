@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.settings;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;

@@ -1,4 +1,4 @@
-package dev.mesh.peer;
+package dev.mesh.peer.settings;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -24,19 +24,19 @@ import java.util.stream.Stream;
  * <p>{@link OldSettings} has the keys of earlier releases, and {@link UnknownKeys} finds unknown
  * keys.
  */
-final class UnusedSettings {
-  static final String HTTP_PORT = "mesh.http.port";
+public final class UnusedSettings {
+  public static final String HTTP_PORT = "mesh.http.port";
 
   private static final List<String> HOOKS =
       List.of("after-start", "before-stop", "before-job", "after-job");
 
   /** Whether a peer has an HTTP server, or why it has none. */
-  enum Http {
+  public enum Http {
     SERVED,
     NO_PORT,
     NO_MODULE;
 
-    static Http withoutServer(boolean hasPort) {
+    public static Http withoutServer(boolean hasPort) {
       return hasPort ? NO_MODULE : NO_PORT;
     }
   }
@@ -47,7 +47,7 @@ final class UnusedSettings {
    * @param hasGivenStore whether the application has opened the store itself
    * @param founders how many peers founded the mesh; empty if this peer belongs to no mesh yet
    */
-  record Situation(
+  public record Situation(
       boolean isLaunched,
       Http http,
       boolean hasGivenStore,
@@ -67,7 +67,7 @@ final class UnusedSettings {
    *
    * @param config a whole configuration with valid values, after {@link OldSettings#translate}
    */
-  static List<SettingWarning> find(Config config, Situation situation) {
+  public static List<SettingWarning> find(Config config, Situation situation) {
     UnusedSettings unused = new UnusedSettings(config);
     unused.findForKindOfPeer(situation);
     unused.findFixedByFolder(situation);
