@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -47,7 +47,10 @@ public final class ClockAgreement {
   private Set<PeerId> registry = Set.of();
   private long nextProbesMillis = Long.MIN_VALUE;
   private long ownOffsetMillis;
-  private OptionalLong lastAgreed = OptionalLong.empty();
+
+  /** The offset of the last majority. A peer that has seen none yet takes it from another peer. */
+  private Optional<Long> lastAgreed = Optional.empty();
+
   private MeshTime time = MeshTime.UNSETTLED;
 
   public ClockAgreement(PeerId self, Duration interval) {
@@ -105,7 +108,9 @@ public final class ClockAgreement {
 
   public List<Send> onMessage(ClockMessage message, OwnClocks now) {
     if (message instanceof Probe it) {
-      return List.of(new Send(it.from(), new Reading(self, it.sentMillis(), now.wallMillis())));
+      Optional<Long> agreed = lastAgreed.map(offset -> now.monotonicMillis() + offset);
+      return List.of(
+          new Send(it.from(), new Reading(self, it.sentMillis(), now.wallMillis(), agreed)));
     }
     if (message instanceof Reading it && isVoter(it.from())) {
       onReading(it, now);
@@ -134,12 +139,15 @@ public final class ClockAgreement {
     long own = now.offsetMillis();
     long offset = own >= least && own <= least + tripMillis ? own : least + tripMillis / 2;
     samples.put(reading.from(), new Sample(offset, now.monotonicMillis()));
+    if (lastAgreed.isEmpty()) {
+      lastAgreed = reading.agreedMillis().map(agreed -> offset + agreed - reading.wallMillis());
+    }
     vote(now);
   }
 
   private void vote(OwnClocks now) {
     if (registry.equals(Set.of(self))) {
-      lastAgreed = OptionalLong.of(now.offsetMillis());
+      lastAgreed = Optional.of(now.offsetMillis());
       time = MeshTime.ALONE;
       return;
     }
@@ -153,7 +161,7 @@ public final class ClockAgreement {
       return;
     }
     ClockVotes votes = new ClockVotes(offsets.values());
-    OptionalLong agreed = votes.ofMajority(registry.size());
+    Optional<Long> agreed = votes.ofMajority(registry.size());
     if (agreed.isPresent()) {
       lastAgreed = agreed;
     }

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.clock;
 
 import dev.mesh.protocols.PeerId;
+import java.util.Optional;
 
 /** The messages by which a peer reads the wall clock of another. */
 public sealed interface ClockMessage {
@@ -18,6 +19,8 @@ public sealed interface ClockMessage {
    *
    * @param probeSentMillis {@link Probe#sentMillis} of that probe
    * @param wallMillis the sender's own wall clock, not its mesh time
+   * @param agreedMillis the time by the last majority that the sender has seen, if it has seen one
    */
-  record Reading(PeerId from, long probeSentMillis, long wallMillis) implements ClockMessage {}
+  record Reading(PeerId from, long probeSentMillis, long wallMillis, Optional<Long> agreedMillis)
+      implements ClockMessage {}
 }

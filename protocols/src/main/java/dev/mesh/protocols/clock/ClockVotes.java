@@ -3,7 +3,7 @@ package dev.mesh.protocols.clock;
 import dev.mesh.protocols.Quorum;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.OptionalLong;
+import java.util.Optional;
 
 /** Picks one time from several clocks. Each clock is given as its offset, in milliseconds. */
 final class ClockVotes {
@@ -18,7 +18,7 @@ final class ClockVotes {
    * Returns the median of the largest set of clocks that agree, if that set is a majority of {@code
    * registered} peers. Of two candidates, the earlier one wins.
    */
-  OptionalLong ofMajority(int registered) {
+  Optional<Long> ofMajority(int registered) {
     int bestStart = 0;
     int bestCount = 0;
     int start = 0;
@@ -32,15 +32,15 @@ final class ClockVotes {
       }
     }
     return Quorum.isMajority(bestCount, registered)
-        ? OptionalLong.of(offsets[bestStart + (bestCount - 1) / 2])
-        : OptionalLong.empty();
+        ? Optional.of(offsets[bestStart + (bestCount - 1) / 2])
+        : Optional.empty();
   }
 
   /**
    * Returns the time to use without a majority. The time of the last majority holds while a clock
    * still agrees with it. Otherwise the earliest time wins, so that nothing expires early.
    */
-  long withoutMajority(OptionalLong lastAgreed) {
+  long withoutMajority(Optional<Long> lastAgreed) {
     long last = lastAgreed.orElse(offsets[0]);
     return Arrays.stream(offsets).anyMatch(it -> agree(it, last))
         ? last

@@ -1,7 +1,11 @@
 package dev.mesh.protocols.clock;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
+import java.util.Locale;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The result of comparing the clocks: how this peer derives mesh time from its own clocks.
@@ -43,6 +47,27 @@ public record MeshTime(Basis basis, long offsetMillis, Map<PeerId, Long> wrongCl
 
   public boolean isSettled() {
     return basis != Basis.UNSETTLED;
+  }
+
+  /** Returns a warning for each peer whose clock is wrong. */
+  public SortedMap<PeerId, Finding> warnings() {
+    String remedy =
+        basis == Basis.MAJORITY
+            ? "set it right, for example with NTP; until then the mesh uses the majority's time"
+            : "no majority of the clocks agrees, so check all of them; set them right, for example with NTP";
+    SortedMap<PeerId, Finding> warnings = new TreeMap<>();
+    wrongClocks.forEach(
+        (peer, aheadMillis) -> {
+          String what =
+              String.format(
+                  Locale.ROOT,
+                  "the clock of %s is %.1f s %s the mesh's time",
+                  peer,
+                  Math.abs(aheadMillis) / 1e3,
+                  aheadMillis > 0 ? "ahead of" : "behind");
+          warnings.put(peer, new Finding(what, remedy));
+        });
+    return warnings;
   }
 
   /** Returns mesh time, in milliseconds since the epoch, for a reading of this peer's clocks. */

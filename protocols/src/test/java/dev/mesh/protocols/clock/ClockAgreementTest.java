@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.clock.MeshTime.Basis;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,7 +30,7 @@ class ClockAgreementTest {
   private final class Node {
     final PeerId id = new PeerId("p" + nodes.size());
     final long bootMillis = trueMillis + (nodes.size() - 1) * HOUR;
-    final ClockAgreement core = new ClockAgreement(id, INTERVAL);
+    ClockAgreement core = new ClockAgreement(id, INTERVAL);
     long aheadMillis;
     boolean isDown;
 
@@ -89,6 +91,21 @@ class ClockAgreementTest {
   }
 
   @Test
+  void aPeerThatRestartsWithAWrongClockLearnsTheLastMajorityFromAnother() {
+    start(0, 0, 0).get(2).isDown = true;
+    Node restarted = nodes.get(0);
+    restarted.aheadMillis = -HOUR;
+    restarted.core = new ClockAgreement(restarted.id, INTERVAL);
+    start();
+    assertEquals(0, restarted.error());
+    assertEquals(
+        new Finding(
+            "the clock of p0 is 3600.0 s behind the mesh's time",
+            "no majority of the clocks agrees, so check all of them; set them right, for example with NTP"),
+        restarted.core.time().warnings().get(restarted.id));
+  }
+
+  @Test
   void followsAMajorityWhoseClocksWereSetRight() {
     start(HOUR, HOUR, HOUR);
     nodes.get(0).aheadMillis = 0;
@@ -103,11 +120,14 @@ class ClockAgreementTest {
     PeerId other = new PeerId("other");
     self.core.updatePeers(Set.of(self.id, other, new PeerId("third")), self.now());
     long now = self.now().monotonicMillis();
-    self.core.onMessage(new ClockMessage.Reading(other, now - 5_000, trueMillis), self.now());
-    self.core.onMessage(new ClockMessage.Reading(new PeerId("x"), now, trueMillis), self.now());
+    self.core.onMessage(
+        new ClockMessage.Reading(other, now - 5_000, trueMillis, Optional.empty()), self.now());
+    self.core.onMessage(
+        new ClockMessage.Reading(new PeerId("x"), now, trueMillis, Optional.empty()), self.now());
     assertFalse(self.core.time().isSettled());
     self.core.onMessage(
-        new ClockMessage.Reading(other, now - 1_500, trueMillis - 1_400), self.now());
+        new ClockMessage.Reading(other, now - 1_500, trueMillis - 1_400, Optional.empty()),
+        self.now());
     assertEquals(Basis.MAJORITY, self.core.time().basis());
     assertEquals(0, self.error(), "a slow answer does not move a right clock");
   }

@@ -35,6 +35,12 @@ public enum Metric {
       "mesh_recovery_seconds",
       "Length of the last period in which this peer was read-only."),
 
+  CLOCK_OFFSET(
+      "network.clockOffsetMs",
+      "mesh_clock_offset_seconds",
+      "How far this peer's clock is ahead of the time that the majority agrees on."),
+  WRONG_CLOCKS(
+      "network.wrongClocks", "mesh_clocks_wrong", "Peers whose clocks are more than 2 s off."),
   DECISION_LATENCY(
       "consensus.decisionLatencyMs",
       "mesh_decision_latency_seconds",

@@ -1,6 +1,7 @@
 package dev.mesh.server;
 
 import dev.mesh.Mesh;
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -210,7 +211,12 @@ final class NodeApi implements MeshApi {
             check
                 .diagnose()
                 .thenApply(PbftOverview.of(mesh)::addTo)
+                .thenApply(it -> it.with(clockWarnings(mesh)))
                 .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups));
+  }
+
+  private static List<Finding> clockWarnings(Mesh mesh) {
+    return List.copyOf(MeshClock.get(mesh.system()).time().warnings().values());
   }
 
   private static Diagnosis withFullGroups(Diagnosis diagnosis, List<MemoryUsage> groups) {

@@ -1,6 +1,7 @@
 package dev.mesh.server;
 
 import dev.mesh.Mesh;
+import dev.mesh.clock.MeshClock;
 import dev.mesh.metrics.Metric;
 import dev.mesh.pbft.PbftGroup;
 import dev.mesh.peer.Peer;
@@ -9,6 +10,8 @@ import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireTraffic;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.clock.MeshTime;
+import dev.mesh.protocols.clock.OwnClocks;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.gossip.LoadSummary;
 import dev.mesh.protocols.gossip.PeerFacts;
@@ -55,10 +58,21 @@ final class NodeMetrics {
     put(Metric.SUCCEEDED, attempts.succeeded());
     put(Metric.FAILED, attempts.failed());
     put(Metric.BUSY, attempts.busyNanos() / NANOS_PER_MILLI);
+    add(MeshClock.get(mesh.system()).time());
     addLoad(state);
     add(PbftOverview.of(mesh));
     addDecisions(mesh.decisions().localCopies().stream().filter(it -> !it.isOpen()).toList());
     addMailboxes((ExtendedActorSystem) mesh.system().classicSystem());
+  }
+
+  private void add(MeshTime time) {
+    if (time.isSettled()) {
+      OwnClocks own = MeshClock.ownClocks();
+      put(
+          Metric.CLOCK_OFFSET,
+          own.wallMillis() - time.millisAt(own.monotonicMillis(), own.wallMillis()));
+      put(Metric.WRONG_CLOCKS, time.wrongClocks().size());
+    }
   }
 
   private void add(PbftOverview pbft) {

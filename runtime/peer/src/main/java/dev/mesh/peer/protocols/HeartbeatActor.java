@@ -12,6 +12,8 @@ import dev.mesh.peer.state.PeerUpdate.PeersStopping;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.clock.ClockAgreement;
 import dev.mesh.protocols.clock.ClockMessage;
+import dev.mesh.protocols.clock.MeshTime;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.heartbeat.FailureDetector;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
@@ -173,7 +175,17 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
 
   private void afterClockStep(List<ClockAgreement.Send> sends) {
     sends.forEach(it -> send(it.to(), ClockWire.of(it.message())));
+    MeshTime before = meshClock.time();
     meshClock.update(clocks.time());
+    logWrongClocks(before.wrongClocks().keySet(), meshClock.time());
+  }
+
+  private static void logWrongClocks(Set<PeerId> wrongBefore, MeshTime time) {
+    if (!wrongBefore.containsAll(time.wrongClocks().keySet())) {
+      Map<PeerId, Finding> news = time.warnings();
+      news.keySet().removeAll(wrongBefore);
+      news.values().forEach(it -> LOG.warn("{}: {}", it.what(), it.remedy()));
+    }
   }
 
   private void send(PeerId to, Command message) {

@@ -85,7 +85,7 @@ class WireMessagesTest {
         new HeartbeatWire.Asked(new Heartbeat.AskConfirmation(A, LIFE, B, LIFE)),
         new HeartbeatWire.Confirmed(new Heartbeat.Confirmation(A, LIFE, B, LIFE, true)),
         ClockWire.of(new ClockMessage.Probe(A, -5)),
-        ClockWire.of(new ClockMessage.Reading(A, -5, 1_700_000_000_000L)),
+        ClockWire.of(new ClockMessage.Reading(A, -5, 1_700_000_000_000L, Optional.of(7L))),
         new OverlayActor.Linked(new OverlayMessage.Link(CANDIDATE, 3)),
         new OverlayActor.Unlinked(new OverlayMessage.Unlink(CANDIDATE, List.of())),
         new OverlayActor.Exchanged(
