@@ -175,6 +175,32 @@ public final class ByzantineDecisionTable {
     return seconders.size() >= group.weakQuorum();
   }
 
+  /**
+   * Returns a motion that is not too old for this table. After a proposer's clock was ahead, its
+   * dropped decisions may be newer than the present. The motion then moves behind all of them and
+   * keeps its duration, which {@link DecisionExpiry} observes.
+   */
+  public Motion afterDropped(PeerId proposer, Motion it) {
+    long droppedMillis = droppedUpToMillis.getOrDefault(proposer.value(), -1L);
+    if (it.proposedAtMillis() > droppedMillis) {
+      return it;
+    }
+    long latestMillis =
+        kept.values().stream()
+            .filter(own -> own.proposer().equals(proposer.value()))
+            .mapToLong(own -> decision(own.id()).motion().proposedAtMillis())
+            .reduce(droppedMillis, Math::max);
+    long shiftMillis = latestMillis + 1 - it.proposedAtMillis();
+    return new Motion(
+        it.id(),
+        it.type(),
+        it.body(),
+        it.voters(),
+        it.threshold(),
+        it.proposedAtMillis() + shiftMillis,
+        it.deadlineMillis() + shiftMillis);
+  }
+
   /** Returns the command that reports a delivery, with its note cut to the permitted length. */
   public static DecisionCommand delivered(String id, String note) {
     return new DecisionCommand.Delivered(

@@ -110,12 +110,9 @@ public final class DecisionTable {
 
   // ---- the work of the leader
 
-  /** Returns the commands that end the open decisions whose deadline has passed. */
-  public List<DecisionCommand> overdue(long nowMillis) {
-    return unfinished()
-        .filter(it -> isOverdue(it, nowMillis))
-        .<DecisionCommand>map(it -> new DecisionCommand.Expire(it.id(), nowMillis))
-        .toList();
+  /** Returns the open decisions, for {@link DecisionExpiry}. */
+  List<Decision> open() {
+    return unfinished().filter(Decision::isOpen).toList();
   }
 
   private static boolean isOverdue(Decision decision, long nowMillis) {

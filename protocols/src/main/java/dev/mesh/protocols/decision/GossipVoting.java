@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.clock.FutureStamps;
 import dev.mesh.protocols.decision.DecisionAnswer.Refused;
 import dev.mesh.protocols.gossip.EntryLimits;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class GossipVoting {
   private final PeerId self;
   private final Map<String, Tally> tallies = new TreeMap<>();
   private final KeptDecisions decisions = new KeptDecisions();
+  private final FutureStamps<String> stamps = new FutureStamps<>();
   private boolean isUnsaved;
 
   /**
@@ -132,15 +134,21 @@ public final class GossipVoting {
         id, decision -> decision.delivered(note.substring(0, Math.min(note.length(), MAX_NOTE))));
   }
 
-  /** Expires the open decisions whose counting period is over, and drops old decisions. */
-  public void tick(long nowMillis) {
+  /**
+   * Expires the open decisions whose counting period is over, and drops old decisions. The
+   * monotonic clock times the decisions that were proposed under a clock that was ahead.
+   */
+  public void tick(long nowMillis, long monotonicMillis) {
+    stamps.forgetIf(id -> !tallies.containsKey(id));
     for (Tally tally : List.copyOf(tallies.values())) {
       String id = tally.decision().id();
+      long proposedAtMillis = tally.decision().motion().proposedAtMillis();
       if (tally.isObsolete(nowMillis) && !tally.decision().needsDelivery()) {
         tallies.remove(id);
         decisions.remove(id);
         isUnsaved = true;
-      } else if (nowMillis >= tally.closesAtMillis()) {
+      } else if (stamps.timeOf(id, proposedAtMillis, nowMillis, monotonicMillis)
+          >= tally.closesAtMillis()) {
         update(id, decision -> decision.decided(Decision.Status.EXPIRED, nowMillis));
       }
     }

@@ -77,6 +77,22 @@ class ByzantineDecisionTableTest {
   }
 
   @Test
+  void aProposerWhoseClockWasAheadCanProposeAgain() {
+    for (long ahead = 1_000; ahead < 1_010; ahead++) {
+      String own = after("b", proposal(Optional.empty(), ahead, "b")).id();
+      after("b", new DecisionCommand.Vote(own, "b", true, 0));
+    }
+    Motion now = new Motion("", Optional.empty(), "", List.of("b"), 1, 20, 50);
+    assertEquals(Reason.CONFLICT, refusal("b", new DecisionCommand.Propose(now)));
+    Motion moved =
+        after("b", new DecisionCommand.Propose(decisions.afterDropped(new PeerId("b"), now)))
+            .motion();
+    assertEquals(
+        List.of(1_010L, 1_040L), List.of(moved.proposedAtMillis(), moved.deadlineMillis()));
+    assertEquals(now, decisions.afterDropped(new PeerId("c"), now));
+  }
+
+  @Test
   void aProposerFillsOnlyItsOwnShareAndCannotReopenADecision() {
     after("a", new DecisionCommand.Vote(id, "a", false, 1));
     List<Decision> own =

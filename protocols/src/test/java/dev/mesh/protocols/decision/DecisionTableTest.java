@@ -93,9 +93,23 @@ class DecisionTableTest {
     propose("d", "");
     assertEquals(
         Reason.CONFLICT, reason(apply(new DecisionCommand.Vote("d", "v0", true, DEADLINE))));
-    assertEquals(List.of(), table.overdue(DEADLINE - 1));
-    assertEquals(Status.EXPIRED, found(apply(table.overdue(DEADLINE).get(0))).status());
+    DecisionExpiry expiry = new DecisionExpiry();
+    assertEquals(List.of(), expiry.overdue(table, DEADLINE - 1, 0));
+    assertEquals(Status.EXPIRED, found(apply(expiry.overdue(table, DEADLINE, 1).get(0))).status());
     assertEquals(Reason.CONFLICT, reason(vote("v0", true)));
+  }
+
+  @Test
+  void aDecisionFromAClockThatWasAheadStaysOpenForItsDuration() {
+    long hour = 3_600_000;
+    apply(
+        new DecisionCommand.Propose(
+            new Motion("d", Optional.empty(), "", List.of("v0"), 1, 2 * hour, 2 * hour + 5_000)));
+    DecisionExpiry expiry = new DecisionExpiry();
+    assertEquals(List.of(), expiry.overdue(table, hour, 0));
+    assertEquals(List.of(), expiry.overdue(table, 0, 4_999));
+    assertEquals(
+        Status.EXPIRED, found(apply(expiry.overdue(table, hour + 5_000, 5_000).get(0))).status());
   }
 
   @Test

@@ -52,6 +52,11 @@ class GossipVotingSimulationTest {
   }
 
   @Test
+  void clocksThatJumpBothWaysCauseNoOppositeOutcomesAndKeepNoDecisionOpen() {
+    Seeds.run(50, seed -> new Simulation(seed, DEADLINE / 2).withJumps().run().trace);
+  }
+
+  @Test
   void aVoteFromBeforeTheDeadlineMayReachItsTellerAfterIt() {
     Motion motion = new Motion("d", Optional.empty(), "", List.of("p1"), 1, 0, DEADLINE);
     GossipVoting asked = new GossipVoting(PEERS.get(0), Optional.empty());
@@ -62,6 +67,18 @@ class GossipVotingSimulationTest {
     teller.receive(asked.ownTallies(DEADLINE).get(0), DEADLINE + 1);
 
     assertEquals(Status.APPROVED, teller.all().get(0).status());
+  }
+
+  @Test
+  void aDecisionFromAClockThatWasAheadIsCountedForItsDuration() {
+    Motion motion = new Motion("d", Optional.empty(), "", List.of("p1"), 1, 9_000, DEADLINE);
+    GossipVoting peer = new GossipVoting(PEERS.get(0), Optional.empty());
+    peer.propose(Tally.open(motion, Set.copyOf(PEERS), Ring.of(Map.of()), SPREADING), 2);
+    peer.tick(0, 0);
+    peer.tick(35_999, 35_999);
+    assertEquals(Status.OPEN, peer.all().get(0).status());
+    peer.tick(36_000, 36_000);
+    assertEquals(Status.EXPIRED, peer.all().get(0).status());
   }
 
   private static final class Simulation {
@@ -75,6 +92,7 @@ class GossipVotingSimulationTest {
     private final long faultsUntil;
     private final Map<PeerId, GossipVoting> cores = new HashMap<>();
     private final Map<PeerId, Bytes> disks = new HashMap<>();
+    private final Map<PeerId, Long> aheadMillis = new HashMap<>();
 
     Simulation(long seed, long faultsUntil) {
       this.draws = new SeededRandom(seed);
@@ -84,8 +102,23 @@ class GossipVotingSimulationTest {
               events,
               draws,
               (from, to, tally) ->
-                  step(to, core -> core.receive(Tally.fromBytes(tally), events.now())));
+                  step(to, core -> core.receive(Tally.fromBytes(tally), nowAt(to))));
       PEERS.forEach(this::restart);
+    }
+
+    /** Moves the clocks to and fro for a while, and leaves all of them an hour behind. */
+    Simulation withJumps() {
+      for (int jump = 0; jump < 8; jump++) {
+        events.after(
+            draws.below(10_000),
+            () -> aheadMillis.put(draws.pick(PEERS), draws.below(200_000) - 150_000L));
+      }
+      events.after(10_000, () -> PEERS.forEach(peer -> aheadMillis.put(peer, -3_600_000L)));
+      return this;
+    }
+
+    private long nowAt(PeerId peer) {
+      return events.now() + aheadMillis.getOrDefault(peer, 0L);
     }
 
     Simulation run() {
@@ -107,18 +140,18 @@ class GossipVotingSimulationTest {
 
       assertEquals(Set.copyOf(PEERS), outcomes.keySet());
       for (GossipVoting core : cores.values()) {
-        core.tick(DEADLINE + SPREADING + Tally.RETENTION_MILLIS);
+        core.tick(DEADLINE + SPREADING + Tally.RETENTION_MILLIS, events.now());
         assertEquals(List.of(), core.all());
       }
       return this;
     }
 
     private void round(PeerId peer) {
-      step(peer, core -> core.vote("d", draws.pick(VOTERS), draws.chance(50), events.now()));
-      step(peer, core -> core.tick(events.now()));
+      step(peer, core -> core.vote("d", draws.pick(VOTERS), draws.chance(50), nowAt(peer)));
+      step(peer, core -> core.tick(nowAt(peer), events.now()));
       cores
           .get(peer)
-          .ownTallies(events.now())
+          .ownTallies(nowAt(peer))
           .forEach(tally -> network.send(peer, draws.pick(PEERS), tally.toBytes()));
       events.after(draws.between(300, 700), () -> round(peer));
     }

@@ -23,9 +23,9 @@ import org.apache.pekko.stream.javadsl.Source;
  * Consistency#STALE}. A write is acknowledged when it is on disk at a majority.
  *
  * <p>Every write gives its key a greater version, even if the key was deleted before; {@link
- * #compareAndSet} compares versions. The clock of the writing peer decides when an entry with a
- * time to live expires. The entry stays visible until the leader of the namespace's group removes
- * it, about a second later.
+ * #compareAndSet} compares versions. An entry with a time to live expires by the time that a
+ * majority of the peers agrees on. The entry stays visible until the leader of the namespace's
+ * group removes it, about a second later.
  *
  * <p>A key has 1 to 1024 bytes in UTF-8. {@code mesh.memory} limits the size of values and the
  * contents of each group: a write that would exceed a group's limit fails with {@link

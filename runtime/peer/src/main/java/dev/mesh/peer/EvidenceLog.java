@@ -21,6 +21,7 @@ import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,6 +54,7 @@ public final class EvidenceLog {
 
   private final Store store;
   private final PeerState state;
+  private final InstantSource clock;
   private final MeshGossip gossip;
   private final OpenCalls calls;
 
@@ -62,7 +64,9 @@ public final class EvidenceLog {
   private final Set<String> unpublished = new HashSet<>();
   private ReputationRecorder reputation = (peer, event, times) -> {};
 
-  EvidenceLog(Store store, PeerState state, MeshGossip gossip, OpenCalls calls) {
+  EvidenceLog(
+      Store store, PeerState state, MeshGossip gossip, OpenCalls calls, InstantSource clock) {
+    this.clock = clock;
     this.store = store;
     this.state = state;
     this.gossip = gossip;
@@ -104,13 +108,13 @@ public final class EvidenceLog {
 
   private synchronized void adopt(Sighting proven) {
     if (!kept.containsKey(key(proven))) {
-      add(new Sighting(proven.offence(), proven.reporter(), Instant.now(), true));
+      add(new Sighting(proven.offence(), proven.reporter(), clock.instant(), true));
     }
   }
 
   /** Records an offence that this peer has seen. */
   void record(Offence offence) {
-    add(new Sighting(offence, state.self(), Instant.now(), true));
+    add(new Sighting(offence, state.self(), clock.instant(), true));
   }
 
   private synchronized void add(Sighting sighting) {
@@ -188,7 +192,7 @@ public final class EvidenceLog {
 
   /** Returns the participants of pBFT with a verified offence within the last day. */
   public synchronized Set<PeerId> knownFaulty() {
-    Instant since = Instant.now().minus(FAULTY_TIME);
+    Instant since = clock.instant().minus(FAULTY_TIME);
     return kept.values().stream()
         .filter(it -> it.offence().kind() != Offence.Kind.DISSENT && it.time().isAfter(since))
         .map(it -> it.offence().accused())

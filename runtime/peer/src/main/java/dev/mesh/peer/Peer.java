@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.service.DecisionService;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.groups.link.PeerRefs;
@@ -82,7 +83,7 @@ public final class Peer implements Extension {
     PeerUpdates updates = new PeerUpdates(self, incarnation, store::diskFullReason);
     this.state = updates.state();
     this.events = eventsOf(system);
-    this.evidence = new EvidenceLog(store, state, gossip, calls);
+    this.evidence = new EvidenceLog(store, state, gossip, calls, MeshClock.get(system));
     this.pbft =
         PbftSettings.of(system.settings().config())
             .map(it -> new PbftService(system, it, store, incarnation, evidence::record));
@@ -91,9 +92,7 @@ public final class Peer implements Extension {
     this.replicatedGroups =
         new ReplicatedGroups(system, settings.replication().groupTimeout(), state::group);
     this.locks = new LockService(system, serviceGroup(system, LockService.GROUP), self.value());
-    this.memory =
-        new MemoryService(
-            system, settings.memory(), new SessionedLog(logs::log), locks, InstantSource.system());
+    this.memory = new MemoryService(system, settings.memory(), new SessionedLog(logs::log), locks);
     this.decisions =
         new DecisionService(
             system,
@@ -124,7 +123,7 @@ public final class Peer implements Extension {
         ExpiryKeeper.create(
             settings.memory(),
             new ExpiryKeeper.Environment(
-                logs::log, locks, state::groupsLed, InstantSource.system())),
+                logs::log, locks, state::groupsLed, MeshClock.get(system))),
         "mesh-memory",
         Props.empty());
   }

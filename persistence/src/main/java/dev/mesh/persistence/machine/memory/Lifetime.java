@@ -10,9 +10,19 @@ import java.util.Optional;
  * @param expiresAtMillis the expiry time in milliseconds since the epoch, or {@link
  *     MemoryCommand#NEVER}
  * @param session if present, the entry is removed when this session ends
+ * @param stampMillis when the time to live began; {@link #UNSTAMPED} if the entry does not expire,
+ *     or was written in data format 4 or earlier
  */
-public record Lifetime(long expiresAtMillis, Optional<String> session) {
+public record Lifetime(long expiresAtMillis, Optional<String> session, long stampMillis) {
+  public static final long UNSTAMPED = 0;
   public static final Lifetime FOR_EVER = until(MemoryCommand.NEVER);
+
+  private static final int HAS_SESSION = 1;
+  private static final int HAS_STAMP = 2;
+
+  public Lifetime(long expiresAtMillis, Optional<String> session) {
+    this(expiresAtMillis, session, UNSTAMPED);
+  }
 
   public static Lifetime until(long expiresAtMillis) {
     return new Lifetime(expiresAtMillis, Optional.empty());
@@ -26,15 +36,35 @@ public record Lifetime(long expiresAtMillis, Optional<String> session) {
     return expires() && expiresAtMillis <= nowMillis;
   }
 
+  boolean isStamped() {
+    return stampMillis != UNSTAMPED;
+  }
+
   int size() {
-    return Long.BYTES + 1 + session.map(id -> Integer.BYTES + id.length()).orElse(0);
+    return Long.BYTES
+        + 1
+        + (isStamped() ? Long.BYTES : 0)
+        + session.map(id -> Integer.BYTES + id.length()).orElse(0);
   }
 
   void writeTo(BinaryWriter out) {
-    out.i64(expiresAtMillis).optionalText(session);
+    out.i64(expiresAtMillis)
+        .u8((session.isPresent() ? HAS_SESSION : 0) | (isStamped() ? HAS_STAMP : 0));
+    session.ifPresent(out::text);
+    if (isStamped()) {
+      out.i64(stampMillis);
+    }
   }
 
   static Lifetime readFrom(BinaryReader in) {
-    return new Lifetime(in.i64(), in.optionalText());
+    long expiresAtMillis = in.i64();
+    int flags = in.u8();
+    if (flags > (HAS_SESSION | HAS_STAMP)) {
+      throw new BinaryReader.MalformedException("a lifetime has the unknown flags " + flags);
+    }
+    return new Lifetime(
+        expiresAtMillis,
+        (flags & HAS_SESSION) == 0 ? Optional.empty() : Optional.of(in.text()),
+        (flags & HAS_STAMP) == 0 ? UNSTAMPED : in.i64());
   }
 }

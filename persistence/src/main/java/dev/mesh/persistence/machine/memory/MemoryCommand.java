@@ -195,6 +195,24 @@ public sealed interface MemoryCommand {
     }
   }
 
+  /**
+   * Deletes entries whose time to live has passed by the leader's monotonic clock, although their
+   * expiry time has not come. An entry stays if a write has given it another lifetime.
+   */
+  record ExpireOutlived(List<StampedEntry> entries) implements MemoryCommand {
+    static final int KIND = 7;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).list(entries, StampedEntry::writeTo);
+    }
+
+    @Override
+    public int size() {
+      return 64 * (1 + entries.size());
+    }
+  }
+
   /** An entry whose lifetime may be over. */
   record Due(String namespace, String key) {
     static void writeAll(List<Due> all, BinaryWriter out) {
@@ -231,6 +249,7 @@ public sealed interface MemoryCommand {
       case Add.KIND -> new Add(in.text(), in.text(), in.i64(), MemoryLimits.readFrom(in));
       case Transact.KIND -> Transact.readFrom(in);
       case DropOrphans.KIND -> new DropOrphans(in.texts(), Due.readAll(in));
+      case ExpireOutlived.KIND -> new ExpireOutlived(in.list(StampedEntry::readFrom));
       default -> throw unknown("kind " + kind);
     };
   }

@@ -15,6 +15,7 @@ import java.util.Arrays;
  *   <li>{@code 0x13}, revision (8 bytes): one of the latest changes, see {@link MemoryChange.Row}
  *   <li>{@code 0x14}: the {@link MemoryTotals}
  *   <li>{@code 0x15}, session, namespace, key: marks an entry that ends with a session
+ *   <li>{@code 0x16}, stamp and expiry time (8 bytes each), namespace, key: a {@link StampedEntry}
  * </ul>
  *
  * Each namespace and session is prefixed with its length (2 bytes). With this layout, entries are
@@ -28,6 +29,7 @@ final class MemoryKeys {
   private static final byte CHANGE = 0x13;
   private static final byte TOTALS = 0x14;
   private static final byte BINDING = 0x15;
+  private static final byte STAMP = 0x16;
 
   private static final int MAX_NAMESPACE_BYTES = 0xFFFF;
 
@@ -70,6 +72,28 @@ final class MemoryKeys {
 
   static MemoryCommand.Due dueOfExpiry(byte[] expiry) {
     return due(expiry, 1 + Long.BYTES);
+  }
+
+  static byte[] stamp(StampedEntry entry) {
+    MemoryCommand.Due name = entry.name();
+    return name(
+        ByteBuffer.allocate(1 + 2 * Long.BYTES + nameSize(name.namespace(), name.key()))
+            .put(STAMP)
+            .putLong(entry.stampMillis())
+            .putLong(entry.expiresAtMillis()),
+        name.namespace(),
+        name.key());
+  }
+
+  /** Returns the first key of all stamps at {@code millis} or later. */
+  static byte[] stampsFrom(long millis) {
+    return numbered(STAMP, millis);
+  }
+
+  static StampedEntry entryOfStamp(byte[] stamp) {
+    ByteBuffer times = ByteBuffer.wrap(stamp);
+    return new StampedEntry(
+        due(stamp, 1 + 2 * Long.BYTES), times.getLong(1), times.getLong(1 + Long.BYTES));
   }
 
   static byte[] binding(String session, String namespace, String key) {

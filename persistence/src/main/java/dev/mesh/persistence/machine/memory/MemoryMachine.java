@@ -76,6 +76,8 @@ public final class MemoryMachine implements MachinePart {
           it.due(),
           lifetime -> lifetime.session().filter(it.sessions()::contains).isPresent(),
           changes);
+    } else if (command instanceof MemoryCommand.ExpireOutlived it) {
+      return expireOutlived(it.entries(), changes);
     } else if (command instanceof MemoryCommand.Add it) {
       return add(it, changes);
     } else if (command instanceof Transact it) {
@@ -218,6 +220,14 @@ public final class MemoryMachine implements MachinePart {
     return new MemoryAnswer(Status.DONE, expired);
   }
 
+  private MemoryAnswer expireOutlived(List<StampedEntry> listed, GroupChanges changes) {
+    long expired = 0;
+    for (StampedEntry entry : listed) {
+      expired += expire(List.of(entry.name()), entry::matches, changes).number();
+    }
+    return new MemoryAnswer(Status.DONE, expired);
+  }
+
   /**
    * Changes the entry of a key.
    *
@@ -246,6 +256,12 @@ public final class MemoryMachine implements MachinePart {
     List<byte[]> indexes = new ArrayList<>(0);
     if (lifetime.expires()) {
       indexes.add(MemoryKeys.expiry(lifetime.expiresAtMillis(), name.namespace(), name.key()));
+    }
+    if (lifetime.isStamped()) {
+      MemoryCommand.Due due = new MemoryCommand.Due(name.namespace(), name.key());
+      indexes.add(
+          MemoryKeys.stamp(
+              new StampedEntry(due, lifetime.stampMillis(), lifetime.expiresAtMillis())));
     }
     lifetime
         .session()

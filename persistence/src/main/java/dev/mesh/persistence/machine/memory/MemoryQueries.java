@@ -45,6 +45,8 @@ final class MemoryQueries {
         return boundTo(view, it).encode();
       } else if (query instanceof MemoryQuery.ChangedKeys it) {
         return changedKeys(view, it).encode();
+      } else if (query instanceof MemoryQuery.Stamped it) {
+        return StampedEntry.encodeAll(stamped(view, it));
       }
       throw new IllegalStateException("no answer to " + query);
     }
@@ -99,6 +101,21 @@ final class MemoryQueries {
           return due.size() < query.limit();
         });
     return new DuePage(due);
+  }
+
+  private static List<StampedEntry> stamped(GroupView view, MemoryQuery.Stamped query) {
+    List<StampedEntry> found = new ArrayList<>();
+    view.scan(
+        query
+            .after()
+            .map(last -> MemoryKeys.after(MemoryKeys.stamp(last)))
+            .orElse(MemoryKeys.stampsFrom(query.fromMillis())),
+        MemoryKeys.stampsFrom(Long.MAX_VALUE),
+        (row, empty) -> {
+          found.add(MemoryKeys.entryOfStamp(row));
+          return found.size() < query.limit();
+        });
+    return found;
   }
 
   /** Lists the sessions that entries are bound to. Reads only the first row of each session. */

@@ -125,6 +125,21 @@ public sealed interface MemoryQuery {
     }
   }
 
+  /**
+   * Lists the entries whose time to live began at {@code fromMillis} or later, earliest first. The
+   * answer is a list of {@link StampedEntry}.
+   *
+   * @param after the list begins after this entry; empty to begin with the first
+   */
+  record Stamped(long fromMillis, Optional<StampedEntry> after, int limit) implements MemoryQuery {
+    static final int KIND = 9;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).i64(fromMillis).optional(after, StampedEntry::writeTo).i32(limit);
+    }
+  }
+
   static MemoryQuery decode(Bytes query) {
     BinaryReader in = new BinaryReader(query);
     int format = in.u8();
@@ -141,6 +156,7 @@ public sealed interface MemoryQuery {
       case Sessions.KIND -> new Sessions(in.text(), in.i32());
       case BoundTo.KIND -> new BoundTo(in.texts(), in.i32());
       case ChangedKeys.KIND -> new ChangedKeys(in.i64(), in.i32());
+      case Stamped.KIND -> new Stamped(in.i64(), in.optional(StampedEntry::readFrom), in.i32());
       default -> throw new MalformedException("a memory query has the unknown kind " + kind);
     };
   }

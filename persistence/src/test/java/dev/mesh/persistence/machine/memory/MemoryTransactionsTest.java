@@ -9,6 +9,7 @@ import dev.mesh.persistence.machine.memory.MemoryCommand.Transact;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
 import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,6 +53,36 @@ class MemoryTransactionsTest {
             .map(key -> new Transact.Value(key, Bytes.utf8(key), Lifetime.FOR_EVER))
             .toList();
     return apply(new Transact(SPACE, comparisons, List.of("old", "missing"), values, limits));
+  }
+
+  @Test
+  void listsEntriesByTheirStampsAndExpiresThoseThatWereNotWrittenAgain() {
+    putStamped("early", 10);
+    putStamped("a", 500);
+    putStamped("b", 500);
+    List<StampedEntry> found = stampedFrom(100, Optional.empty());
+    assertEquals(List.of("a", "b"), found.stream().map(it -> it.name().key()).toList());
+    assertEquals(found.subList(1, 2), stampedFrom(100, Optional.of(found.get(0))));
+    putStamped("b", 20);
+    assertEquals(1, apply(new MemoryCommand.ExpireOutlived(found)).number());
+    assertEquals(List.of("b", "early"), probe.keys(""));
+    assertEquals(List.of(), stampedFrom(100, Optional.empty()));
+  }
+
+  @Test
+  void readsALifetimeWithoutAStampAsDataFormat4WroteIt() {
+    Bytes stored = new BinaryWriter(32).i64(70).optionalText(Optional.of("s")).done();
+    assertEquals(
+        new Lifetime(70, Optional.of("s")), BinaryReader.readWhole(stored, Lifetime::readFrom));
+  }
+
+  private void putStamped(String key, long stampMillis) {
+    Lifetime lifetime = new Lifetime(stampMillis + 5, Optional.of("s"), stampMillis);
+    apply(new MemoryCommand.Put(SPACE, key, MemoryCommand.ANY, Bytes.EMPTY, lifetime, NO_LIMITS));
+  }
+
+  private List<StampedEntry> stampedFrom(long millis, Optional<StampedEntry> after) {
+    return StampedEntry.decodeAll(probe.ask(new MemoryQuery.Stamped(millis, after, 10)));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.mesh.decision.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.DecisionException;
 import dev.mesh.decision.DecisionException.Code;
 import dev.mesh.decision.Decisions;
@@ -65,6 +66,7 @@ public final class DecisionService implements Decisions {
       AgentAwards agents) {}
 
   private final OpenCalls calls;
+  private final MeshClock clock;
   private final PeerState peer;
   private final Delivery delivery;
   private final RaftProtocol raft;
@@ -74,9 +76,10 @@ public final class DecisionService implements Decisions {
 
   public DecisionService(ActorSystem<?> system, Environment environment) {
     this.calls = OpenCalls.get(system);
+    this.clock = MeshClock.get(system);
     this.peer = environment.state();
     this.delivery = new Delivery(environment.tasks(), peer, environment.agents());
-    this.raft = new RaftProtocol(environment.group(), delivery);
+    this.raft = new RaftProtocol(environment.group(), delivery, clock);
     this.gossip = new GossipProtocol(system, environment, delivery);
     this.pbft =
         environment.pbft().map(service -> new PbftProtocol(system, service, peer.self(), delivery));
@@ -102,7 +105,7 @@ public final class DecisionService implements Decisions {
   public CompletionStage<Decision> propose(Proposal proposal) {
     return call(
         () -> {
-          Motion motion = motion(proposal, Instant.now());
+          Motion motion = motion(proposal, clock.instant());
           Optional<String> objection = objection(motion);
           if (objection.isPresent()) {
             throw DecisionException.invalid("the proposal is refused: " + objection.get());
@@ -113,7 +116,7 @@ public final class DecisionService implements Decisions {
 
   /** Fills in the defaults of a proposal, and checks its deadline. */
   private Motion motion(Proposal proposal, Instant now) {
-    if (peer.registry().isEmpty()) {
+    if (peer.registry().isEmpty() || (!clock.isSettled() && proposal.protocol() != Protocol.PBFT)) {
       throw unanswered("this peer is not a member of its mesh yet; wait for Mesh.ready()", false);
     }
     Instant deadline = proposal.deadline().orElse(now.plus(Proposal.DEFAULT_DURATION));

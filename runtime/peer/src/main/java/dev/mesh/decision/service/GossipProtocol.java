@@ -1,5 +1,6 @@
 package dev.mesh.decision.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.PeerId;
@@ -30,6 +31,7 @@ final class GossipProtocol implements VotingProtocol {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
   private final OpenCalls calls;
+  private final MeshClock clock;
   private final PeerState peer;
   private final Duration interval;
   private final ActorRef<GossipVotingActor.Command> actor;
@@ -38,6 +40,7 @@ final class GossipProtocol implements VotingProtocol {
   GossipProtocol(
       ActorSystem<?> system, DecisionService.Environment environment, Delivery delivery) {
     this.calls = OpenCalls.get(system);
+    this.clock = MeshClock.get(system);
     this.peer = environment.state();
     this.interval = environment.gossipInterval();
     this.actor =
@@ -74,7 +77,7 @@ final class GossipProtocol implements VotingProtocol {
     return find(id)
         .thenCompose(
             arrived -> {
-              long castAtMillis = System.currentTimeMillis();
+              long castAtMillis = clock.millis();
               return ask(
                   voting -> voting.vote(id, voter, approves, castAtMillis),
                   spreadingTime().plus(ANSWER_TIMEOUT));

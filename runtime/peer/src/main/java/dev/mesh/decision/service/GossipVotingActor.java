@@ -1,5 +1,6 @@
 package dev.mesh.decision.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.DecisionException;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.persistence.store.PeerIdentity;
@@ -70,6 +71,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   }
 
   private final TimerScheduler<Command> timers;
+  private final MeshClock clock;
   private final PeerId self;
   private final MeshGossip gossip;
   private final PeerIdentity disk;
@@ -105,6 +107,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
       Consumer<List<Decision>> onSaved) {
     super(context);
     this.timers = timers;
+    this.clock = MeshClock.get(context.getSystem());
     this.self = peer.state().self();
     this.gossip = peer.gossip();
     this.disk = new PeerIdentity(peer.store());
@@ -147,7 +150,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
     try {
       Tally tally = Tally.fromBytes(received.tally());
       spread.put(received.key(), tally);
-      voting.receive(tally, System.currentTimeMillis());
+      voting.receive(tally, clock.millis());
     } catch (BinaryReader.MalformedException | IllegalArgumentException e) {
       getContext()
           .getLog()
@@ -165,8 +168,11 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
   }
 
   private Behavior<Command> onTick() {
-    long nowMillis = System.currentTimeMillis();
-    voting.tick(nowMillis);
+    if (!clock.isSettled()) {
+      return scheduleFlush();
+    }
+    long nowMillis = clock.millis();
+    voting.tick(nowMillis, MeshClock.monotonicMillis());
     for (String key : List.copyOf(spread.keySet())) {
       if (spread.get(key).isObsolete(nowMillis)) {
         spread.remove(key);
@@ -197,7 +203,7 @@ final class GossipVotingActor extends AbstractBehavior<GossipVotingActor.Command
     List<Decision> all = voting.all();
     onSaved.accept(all);
     answers.forEach(getContext().getSystem().executionContext()::execute);
-    voting.ownTallies(System.currentTimeMillis()).forEach(this::publish);
+    voting.ownTallies(clock.millis()).forEach(this::publish);
     all.stream().filter(Decision::needsDelivery).forEach(this::deliver);
 
     boolean isIdle = all.isEmpty() && spread.isEmpty() && requests.isEmpty();

@@ -1,5 +1,6 @@
 package dev.mesh.decision.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.DecisionException;
 import dev.mesh.pbft.PbftGroup;
 import dev.mesh.pbft.PbftService;
@@ -11,6 +12,7 @@ import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionChanges;
 import dev.mesh.protocols.decision.DecisionCommand;
+import dev.mesh.protocols.decision.DecisionExpiry;
 import dev.mesh.protocols.decision.Motion;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +39,8 @@ final class PbftProtocol implements VotingProtocol {
   private final PbftGroup group;
   private final Delivery delivery;
   private final OpenCalls calls;
+  private final MeshClock clock;
+  private final DecisionExpiry expiry = new DecisionExpiry();
 
   /**
    * The ids of the decisions that this replica is currently looking up in the group, or reporting
@@ -51,6 +55,7 @@ final class PbftProtocol implements VotingProtocol {
     this.group = service.join(GROUP, machine);
     this.delivery = delivery;
     this.calls = OpenCalls.get(system);
+    this.clock = MeshClock.get(system);
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -62,7 +67,10 @@ final class PbftProtocol implements VotingProtocol {
   }
 
   private void finishDecisions() {
-    machine.read(it -> it.table().overdue(System.currentTimeMillis())).forEach(this::report);
+    // The clock need not have settled, because f + 1 replicas must agree on an expiry.
+    machine
+        .read(it -> expiry.overdue(it.table(), clock.millis(), MeshClock.monotonicMillis()))
+        .forEach(this::report);
     for (Decision approved : machine.read(it -> it.table().undelivered())) {
       if (isAwaited(approved.id()) && reporting.add(approved.id())) {
         // Asks the group first: after a restart, this replica may not know of an old delivery.
@@ -103,14 +111,14 @@ final class PbftProtocol implements VotingProtocol {
                 .formatted(voter, service.participants()));
       }
     }
-    return order(new DecisionCommand.Propose(motion).toBytes());
+    Motion admissible = machine.read(it -> it.afterDropped(group.self(), motion));
+    return order(new DecisionCommand.Propose(admissible).toBytes());
   }
 
   @Override
   public CompletionStage<DecisionAnswer> vote(String id, String voter, boolean approves) {
     String listedName = voter.equals(self.value()) ? group.self().value() : voter;
-    return order(
-        new DecisionCommand.Vote(id, listedName, approves, System.currentTimeMillis()).toBytes());
+    return order(new DecisionCommand.Vote(id, listedName, approves, clock.millis()).toBytes());
   }
 
   @Override

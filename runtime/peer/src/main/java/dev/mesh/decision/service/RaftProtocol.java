@@ -1,9 +1,11 @@
 package dev.mesh.decision.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionChanges;
 import dev.mesh.protocols.decision.DecisionCommand;
+import dev.mesh.protocols.decision.DecisionExpiry;
 import dev.mesh.protocols.decision.DecisionTable;
 import dev.mesh.protocols.decision.Motion;
 import dev.mesh.statemachine.inmemory.ServiceGroup;
@@ -26,11 +28,14 @@ final class RaftProtocol implements VotingProtocol {
 
   private final ServiceGroup group;
   private final Delivery delivery;
+  private final MeshClock clock;
+  private final DecisionExpiry expiry = new DecisionExpiry();
 
   /** The machine of this peer's replica; empty until the peer has a replica. */
   private volatile Optional<DecisionMachine> replica = Optional.empty();
 
-  RaftProtocol(ServiceGroup group, Delivery delivery) {
+  RaftProtocol(ServiceGroup group, Delivery delivery, MeshClock clock) {
+    this.clock = clock;
     this.group = group;
     this.delivery = delivery;
     group.host(this::newMachine, LEADER_INTERVAL, () -> replica.ifPresent(this::lead));
@@ -43,7 +48,11 @@ final class RaftProtocol implements VotingProtocol {
   }
 
   private void lead(DecisionMachine machine) {
-    machine.read(table -> table.overdue(System.currentTimeMillis())).forEach(this::apply);
+    if (clock.isSettled()) {
+      machine
+          .read(table -> expiry.overdue(table, clock.millis(), MeshClock.monotonicMillis()))
+          .forEach(this::apply);
+    }
     for (Decision approved : machine.read(DecisionTable::undelivered)) {
       delivery.deliver(
           approved.motion(), note -> apply(new DecisionCommand.Delivered(approved.id(), note)));
@@ -63,7 +72,7 @@ final class RaftProtocol implements VotingProtocol {
 
   @Override
   public CompletionStage<DecisionAnswer> vote(String id, String voter, boolean approves) {
-    return apply(new DecisionCommand.Vote(id, voter, approves, System.currentTimeMillis()));
+    return apply(new DecisionCommand.Vote(id, voter, approves, clock.millis()));
   }
 
   @Override

@@ -1,11 +1,13 @@
 package dev.mesh.memory.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.lock.Locks;
 import dev.mesh.persistence.ReplicatedLog;
+import dev.mesh.persistence.machine.memory.StampedEntry;
 import dev.mesh.protocols.GroupId;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +25,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  *
  * <p>A group is not swept for a minute if no entry in it can expire or lose its session in that
  * time. The next command that the group applies ends this pause.
+ *
+ * <p>Nothing is swept before the {@link MeshClock} has settled. {@link FutureEntries} ends the
+ * entries that were written under a clock that was ahead.
  */
 public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
   /** The messages of this actor. */
@@ -37,6 +42,12 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
    * expire or lose its session.
    */
   private record Swept(GroupId group, Optional<Pause> pause) implements Command {}
+
+  /** A search for entries from the future has ended; {@code found} is empty if it has failed. */
+  private record Searched(GroupId group, Optional<List<StampedEntry>> found) implements Command {}
+
+  /** A removal of outlived entries has ended; {@code removed} is empty if it has failed. */
+  private record Outlived(GroupId group, List<StampedEntry> removed) implements Command {}
 
   /**
    * A pause between sweeps: no entry needs to be removed before {@code untilMillis}, unless the
@@ -55,12 +66,16 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
       Supplier<ReplicatedLog> log,
       Locks sessions,
       Supplier<Map<GroupId, Long>> led,
-      InstantSource clock) {}
+      MeshClock clock) {}
 
   private final MemorySettings settings;
   private final Environment peer;
   private final Set<GroupId> busy = new HashSet<>();
   private final Map<GroupId, Pause> pauses = new HashMap<>();
+  private final Map<GroupId, FutureEntries> futureEntries = new HashMap<>();
+
+  /** The groups with a search or a removal for {@link FutureEntries} under way. */
+  private final Set<GroupId> busyWithFuture = new HashSet<>();
 
   public static Behavior<Command> create(MemorySettings settings, Environment peer) {
     Behavior<Command> keeper =
@@ -85,19 +100,28 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
     return newReceiveBuilder()
         .onMessageEquals(Tick.TICK, this::onTick)
         .onMessage(Swept.class, this::onSwept)
+        .onMessage(Searched.class, this::onSearched)
+        .onMessage(Outlived.class, this::onOutlived)
         .build();
   }
 
   private Behavior<Command> onTick() {
-    peer.led()
-        .get()
-        .forEach(
-            (group, applied) -> {
-              if (keepsMemory(group) && !isPaused(group, applied) && busy.add(group)) {
-                sweep(group, applied);
-              }
-            });
+    if (peer.clock().isSettled()) {
+      peer.led().get().forEach(this::keep);
+    }
     return this;
+  }
+
+  private void keep(GroupId group, long applied) {
+    if (!keepsMemory(group)) {
+      return;
+    }
+    if (!isPaused(group, applied) && busy.add(group)) {
+      sweep(group, applied);
+    }
+    if (!busyWithFuture.contains(group)) {
+      keepFutureEntries(group, applied);
+    }
   }
 
   private boolean keepsMemory(GroupId group) {
@@ -116,8 +140,7 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
     Pause pause = new Pause(applied, nowMillis + LOOK_AHEAD_MILLIS);
     getContext()
         .pipeToSelf(
-            new Sweep(peer.log().get(), peer.sessions(), group, applied)
-                .run(nowMillis, pause.untilMillis()),
+            newSweep(group, applied).run(nowMillis, pause.untilMillis()),
             (mayEndSoon, failure) ->
                 new Swept(
                     group, failure != null || mayEndSoon ? Optional.empty() : Optional.of(pause)));
@@ -126,6 +149,44 @@ public final class ExpiryKeeper extends AbstractBehavior<ExpiryKeeper.Command> {
   private Behavior<Command> onSwept(Swept swept) {
     swept.pause().ifPresent(pause -> pauses.put(swept.group(), pause));
     busy.remove(swept.group());
+    return this;
+  }
+
+  private Sweep newSweep(GroupId group, long applied) {
+    return new Sweep(peer.log().get(), peer.sessions(), group, applied);
+  }
+
+  private void keepFutureEntries(GroupId group, long applied) {
+    FutureEntries entries = futureEntries.computeIfAbsent(group, any -> new FutureEntries());
+    long nowMillis = peer.clock().millis();
+    List<StampedEntry> outlived = entries.outlived(nowMillis, MeshClock.monotonicMillis());
+    if (entries.needsSearch(nowMillis, MeshClock.monotonicMillis())) {
+      busyWithFuture.add(group);
+      getContext()
+          .pipeToSelf(
+              newSweep(group, applied).findFutureEntries(nowMillis),
+              (found, failure) -> new Searched(group, Optional.ofNullable(found)));
+    } else if (!outlived.isEmpty()) {
+      busyWithFuture.add(group);
+      getContext()
+          .pipeToSelf(
+              newSweep(group, applied).dropOutlived(outlived),
+              (done, failure) -> new Outlived(group, failure == null ? outlived : List.of()));
+    }
+  }
+
+  private Behavior<Command> onSearched(Searched searched) {
+    FutureEntries entries = futureEntries.get(searched.group());
+    if (busyWithFuture.remove(searched.group()) && searched.found().isPresent()) {
+      entries.onFound(searched.found().get(), peer.clock().millis(), MeshClock.monotonicMillis());
+    }
+    return this;
+  }
+
+  private Behavior<Command> onOutlived(Outlived outlived) {
+    if (busyWithFuture.remove(outlived.group())) {
+      futureEntries.get(outlived.group()).onRemoved(outlived.removed());
+    }
     return this;
   }
 }

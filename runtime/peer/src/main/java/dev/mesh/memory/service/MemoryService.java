@@ -1,5 +1,6 @@
 package dev.mesh.memory.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.groups.calls.CommitSignals;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.Locks;
@@ -17,7 +18,6 @@ import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.protocols.GroupId;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ public final class MemoryService {
   private final Map<GroupId, IdleWatches> idleWatches = new ConcurrentHashMap<>();
   private final MemorySettings settings;
   private final ReplicatedLog log;
-  private final InstantSource clock;
+  private final MeshClock clock;
   private final AtomicInteger watches = new AtomicInteger();
 
   /**
@@ -58,17 +58,13 @@ public final class MemoryService {
    *     write could overwrite a later one
    */
   public MemoryService(
-      ActorSystem<?> system,
-      MemorySettings settings,
-      ReplicatedLog log,
-      Locks sessions,
-      InstantSource clock) {
+      ActorSystem<?> system, MemorySettings settings, ReplicatedLog log, Locks sessions) {
     this.commits = CommitSignals.get(system);
     this.sessions = sessions;
     this.calls = OpenCalls.get(system);
     this.settings = settings;
     this.log = log;
-    this.clock = clock;
+    this.clock = MeshClock.get(system);
   }
 
   /**
@@ -111,9 +107,15 @@ public final class MemoryService {
 
   /** Returns the lifetime of a value that is put now. */
   Lifetime lifetime(WriteOptions options) {
-    return new Lifetime(
-        options.ttl().map(ttl -> clock.millis() + ttl.toMillis()).orElse(MemoryCommand.NEVER),
-        options.session());
+    if (options.ttl().isEmpty()) {
+      return new Lifetime(MemoryCommand.NEVER, options.session());
+    } else if (!clock.isSettled()) {
+      throw new MemoryException(
+          Code.UNAVAILABLE,
+          "this peer does not know the mesh's time yet, so it cannot start a time to live; try another peer, or again later");
+    }
+    long nowMillis = clock.millis();
+    return new Lifetime(nowMillis + options.ttl().get().toMillis(), options.session(), nowMillis);
   }
 
   /** Returns a stage that fails if any of these writes is bound to a session that has ended. */

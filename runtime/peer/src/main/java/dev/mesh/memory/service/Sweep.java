@@ -6,9 +6,13 @@ import dev.mesh.persistence.machine.memory.MemoryAnswer;
 import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.persistence.machine.memory.MemoryCommand.Due;
 import dev.mesh.persistence.machine.memory.MemoryQuery;
+import dev.mesh.persistence.machine.memory.StampedEntry;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.clock.MeshTime;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +26,7 @@ import java.util.function.Function;
  */
 record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex) {
   private static final int SESSIONS_PER_PAGE = 1_000;
+  private static final int MAX_FOUND = 100_000;
 
   /**
    * Removes the entries, and returns whether any remaining entry may expire or lose its session
@@ -66,6 +71,35 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
     return dropAll(
         new MemoryQuery.BoundTo(ids, MemorySettings.MAX_EXPIRED),
         due -> new MemoryCommand.DropOrphans(ids, due));
+  }
+
+  /** Lists up to {@value #MAX_FOUND} entries whose time to live begins in the future. */
+  CompletionStage<List<StampedEntry>> findFutureEntries(long nowMillis) {
+    return findStamped(nowMillis + MeshTime.TOLERANCE_MILLIS + 1, new ArrayList<>());
+  }
+
+  private CompletionStage<List<StampedEntry>> findStamped(
+      long fromMillis, List<StampedEntry> found) {
+    Optional<StampedEntry> last =
+        found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1));
+    MemoryQuery page = new MemoryQuery.Stamped(fromMillis, last, MemorySettings.MAX_EXPIRED);
+    return log.query(group, appliedIndex, page.encode())
+        .thenComposeAsync(
+            answer ->
+                found.addAll(StampedEntry.decodeAll(answer)) && found.size() < MAX_FOUND
+                    ? findStamped(fromMillis, found)
+                    : CompletableFuture.completedStage(found));
+  }
+
+  /** Removes entries that {@link FutureEntries} has timed, page by page. */
+  CompletionStage<?> dropOutlived(List<StampedEntry> entries) {
+    CompletionStage<Long> dropped = CompletableFuture.completedStage(0L);
+    for (int from = 0; from < entries.size(); from += MemorySettings.MAX_EXPIRED) {
+      List<StampedEntry> page =
+          entries.subList(from, Math.min(entries.size(), from + MemorySettings.MAX_EXPIRED));
+      dropped = dropped.thenCompose(before -> drop(new MemoryCommand.ExpireOutlived(page)));
+    }
+    return dropped;
   }
 
   /** Removes the entries that a query lists, page by page. */
