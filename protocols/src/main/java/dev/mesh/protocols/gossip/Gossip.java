@@ -38,7 +38,7 @@ import java.util.Set;
  * </ul>
  *
  * <p>Used by one thread at a time. The states that {@link #peers} and {@link #entries} return are
- * immutable. Times are milliseconds of the wall clock.
+ * immutable. Times are milliseconds of mesh time, which may go back.
  */
 public final class Gossip {
   /** The inputs of gossip. */
@@ -183,7 +183,7 @@ public final class Gossip {
     } else if (input instanceof Input.Distrusted it) {
       partners.updateDistrusted(it.peers());
     } else if (input instanceof Input.Received it) {
-      nowMillis = Math.max(nowMillis, it.nowMillis());
+      nowMillis = it.nowMillis();
       onMessage(it.message());
     } else {
       throw new IllegalArgumentException("unknown input " + input);
@@ -234,10 +234,10 @@ public final class Gossip {
 
   private void onRound(long time) {
     round++;
-    nowMillis = Math.max(nowMillis, time);
+    nowMillis = time;
     allReachableSince =
         partners.areAllReachable()
-            ? allReachableSince.or(() -> Optional.of(nowMillis))
+            ? Optional.of(Math.min(nowMillis, allReachableSince.orElse(nowMillis)))
             : Optional.empty();
     state.entries().collectGarbage(nowMillis, allReachableSince);
     publishIfDue();
@@ -284,7 +284,7 @@ public final class Gossip {
   }
 
   private void onWrite(Input.Write write) {
-    nowMillis = Math.max(nowMillis, write.nowMillis());
+    nowMillis = write.nowMillis();
     AppEntries entries = state.entries();
     Optional<String> refusal = entries.refusal(write.key(), write.value());
     if (refusal.isPresent()) {

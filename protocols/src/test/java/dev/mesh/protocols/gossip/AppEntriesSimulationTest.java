@@ -32,6 +32,21 @@ class AppEntriesSimulationTest {
     Seeds.run(6, this::run);
   }
 
+  @Test
+  void deletionsSpreadAndAreCollectedAfterTheTimeWasAhead() {
+    GossipNetwork network = new GossipNetwork(1, PEERS, SETTINGS);
+    network.setClocksAhead(3_600_000);
+    network.rounds(TO_AGREE);
+    network.setClocksAhead(0);
+    network.write(0, "k", "v");
+    network.rounds(TO_AGREE);
+    network.delete(1, "k");
+    network.rounds(TO_AGREE);
+    assertEquals(Optional.empty(), network.read(2, "k"));
+    network.rounds(2 * RETENTION_ROUNDS);
+    assertEquals(0, network.peer(2).entries().size());
+  }
+
   private long run(long seed) {
     last.clear();
     Random random = new Random(seed);

@@ -23,6 +23,9 @@ final class GossipNetwork {
   private final Network<GossipMessage> network;
   private final Map<PeerId, Gossip> peers = new TreeMap<>();
 
+  /** By how much the time of all peers is ahead of the true time. */
+  private long aheadMillis;
+
   /** Creates peers that know only themselves and the first peer. */
   GossipNetwork(long seed, int count, GossipSettings settings) {
     SeededRandom random = new SeededRandom(seed);
@@ -70,7 +73,8 @@ final class GossipNetwork {
 
   /** Returns the entry that was written; empty if there was nothing to delete. */
   Optional<AppEntry> write(int index, String key, Optional<Bytes> value) {
-    List<Effect> effects = peer(index).handle(new Input.Write(events.now(), key, value));
+    List<Effect> effects =
+        peer(index).handle(new Input.Write(events.now() + aheadMillis, key, value));
     carryOut(id(index), effects);
     return effects.stream()
         .filter(Effect.EntryUpdated.class::isInstance)
@@ -81,6 +85,10 @@ final class GossipNetwork {
   /** Returns the value that a peer has under a key. */
   Optional<String> read(int index, String key) {
     return peer(index).entries().get(key).flatMap(AppEntry::value).map(Bytes::asUtf8);
+  }
+
+  void setClocksAhead(long millis) {
+    aheadMillis = millis;
   }
 
   void loss(int percent) {
@@ -110,7 +118,8 @@ final class GossipNetwork {
   }
 
   private void gossip() {
-    peers.forEach((id, peer) -> carryOut(id, peer.handle(new Input.Round(events.now()))));
+    peers.forEach(
+        (id, peer) -> carryOut(id, peer.handle(new Input.Round(events.now() + aheadMillis))));
   }
 
   void rounds(int count) {
@@ -149,7 +158,7 @@ final class GossipNetwork {
   }
 
   private void receive(PeerId from, PeerId to, GossipMessage message) {
-    carryOut(to, peers.get(to).handle(new Input.Received(events.now(), message)));
+    carryOut(to, peers.get(to).handle(new Input.Received(events.now() + aheadMillis, message)));
   }
 
   private void carryOut(PeerId from, List<Effect> effects) {

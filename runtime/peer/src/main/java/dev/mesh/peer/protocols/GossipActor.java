@@ -1,5 +1,6 @@
 package dev.mesh.peer.protocols;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.state.PeerUpdate;
 import dev.mesh.peer.state.PeerUpdate.DirectoryChanged;
@@ -58,6 +59,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
 
   private final PeerContext peer;
   private final GossipHub hub;
+  private final MeshClock clock;
   private final Supplier<PeerFacts> ownFacts;
   private final Gossip gossip;
   private final Aggregation aggregation;
@@ -90,6 +92,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
     super(context);
     this.peer = peer;
     this.hub = hub;
+    this.clock = MeshClock.get(context.getSystem());
     this.ownFacts = ownFacts;
     this.published = peer.state().factsTree();
     SplittableRandom random = new SplittableRandom();
@@ -146,7 +149,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
     handle(new Input.Distrusted(distrusted));
     PeerFacts facts = ownFacts.get();
     handle(new Input.Publish(facts));
-    handle(new Input.Round(System.currentTimeMillis()));
+    handle(new Input.Round(clock.millis()));
     handle(
         new Aggregation.Input.Round(
             gossip.samplePeers(1).stream().findFirst(),
@@ -157,7 +160,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
   }
 
   private Behavior<Command> onState(GossipWire.OfState it) {
-    handle(new Input.Received(System.currentTimeMillis(), it.message()));
+    handle(new Input.Received(clock.millis(), it.message()));
     return this;
   }
 
@@ -177,8 +180,7 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
   }
 
   private Behavior<Command> onWrite(Write write) {
-    Optional<String> refusal =
-        handle(new Input.Write(System.currentTimeMillis(), write.key(), write.value()));
+    Optional<String> refusal = handle(new Input.Write(clock.millis(), write.key(), write.value()));
     write.replyTo().tell(new Written(refusal));
     return this;
   }
