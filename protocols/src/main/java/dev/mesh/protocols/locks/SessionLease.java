@@ -14,12 +14,13 @@ public final class SessionLease {
   private static final int RENEWALS = 6;
 
   /**
-   * A reading of both the monotonic clock and the wall clock. While the machine sleeps, only the
-   * wall clock advances.
+   * A reading of the monotonic clock, and of a clock that also advances while the machine sleeps
+   * ({@link SleepClock}).
    */
-  public record Moment(long monotonicMillis, long wallMillis) {
+  public record Moment(long monotonicMillis, long withSleepMillis) {
     long millisUntil(Moment later) {
-      return Math.max(later.monotonicMillis - monotonicMillis, later.wallMillis - wallMillis);
+      return Math.max(
+          later.monotonicMillis - monotonicMillis, later.withSleepMillis - withSleepMillis);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.lock.service;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
@@ -51,7 +52,7 @@ final class LockRequest {
             permits,
             !wait.isZero(),
             joins,
-            System.currentTimeMillis());
+            MeshClock.get(service.system()).millis());
     follow(service.propose(command, wait, granted::isDone));
   }
 
