@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.Offence;
@@ -33,6 +34,7 @@ import dev.mesh.task.schedule.Schedules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -110,6 +112,16 @@ public final class Mesh implements Extension, LockFactory {
 
   public PeerId self() {
     return peer.state().self();
+  }
+
+  /**
+   * Returns the clock by which the mesh judges start times and deadlines: the time that a majority
+   * of the peers agrees on. {@code task.deadline(mesh.clock().instant().plusSeconds(600))} is right
+   * even if this machine's clock is wrong. Until this peer is {@link #ready}, the clock may show
+   * this machine's own time.
+   */
+  public InstantSource clock() {
+    return MeshClock.get(system);
   }
 
   /** Returns what this peer can do now. {@link #events} reports each change. */

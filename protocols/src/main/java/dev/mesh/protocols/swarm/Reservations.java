@@ -1,5 +1,6 @@
 package dev.mesh.protocols.swarm;
 
+import dev.mesh.protocols.clock.FutureStamps;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,10 +14,37 @@ public record Reservations(List<Reservation> all) {
 
   static final int MAX = 500;
 
-  /** A path pattern that an agent has reserved until a time on the wall clock. */
-  public record Reservation(String agent, String path, boolean exclusive, long untilMillis) {
+  /**
+   * A path pattern that an agent has reserved until a point in mesh time.
+   *
+   * @param sinceMillis when the reservation was made; 0 if that is unknown
+   * @param doubtedMillis when {@code sinceMillis} was first found in the future; 0 if it was not
+   */
+  public record Reservation(
+      String agent,
+      String path,
+      boolean exclusive,
+      long untilMillis,
+      long sinceMillis,
+      long doubtedMillis) {
     public Reservation {
       path = PathPatterns.normalize(path);
+    }
+
+    private Reservation seenAt(long nowMillis) {
+      long doubted = doubtedMillis == 0 ? nowMillis : Math.min(doubtedMillis, nowMillis);
+      return new Reservation(
+          agent,
+          path,
+          exclusive,
+          untilMillis,
+          sinceMillis,
+          FutureStamps.isInFuture(sinceMillis, nowMillis) ? doubted : 0);
+    }
+
+    private boolean hasExpired(long nowMillis) {
+      return nowMillis
+          >= (doubtedMillis == 0 ? untilMillis : doubtedMillis + untilMillis - sinceMillis);
     }
 
     boolean clashesWith(Reservation other) {
@@ -30,9 +58,16 @@ public record Reservations(List<Reservation> all) {
     all = List.copyOf(all);
   }
 
-  /** Drops the reservations that have expired. */
+  /**
+   * Drops the reservations that have expired. One that was made under a clock that was ahead
+   * expires once its whole duration has passed since that was noticed.
+   */
   public Reservations at(long nowMillis) {
-    return new Reservations(all.stream().filter(it -> it.untilMillis() > nowMillis).toList());
+    return new Reservations(
+        all.stream()
+            .map(it -> it.seenAt(nowMillis))
+            .filter(it -> !it.hasExpired(nowMillis))
+            .toList());
   }
 
   /** Returns the reservations of agents that are not in the roster. */

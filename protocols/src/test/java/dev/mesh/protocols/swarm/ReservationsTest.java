@@ -22,7 +22,16 @@ class ReservationsTest {
   private static final long UNTIL = 100;
 
   private static Reservation exclusive(String agent, String path) {
-    return new Reservation(agent, path, true, UNTIL);
+    return new Reservation(agent, path, true, UNTIL, 0, 0);
+  }
+
+  @Test
+  void aReservationFromAClockThatWasAheadLastsForItsDuration() {
+    Reservations doubted =
+        new Reservations(List.of(new Reservation("ann", "a", true, 95_000, 90_000, 0))).at(10_000);
+    assertEquals(1, doubted.at(14_999).all().size());
+    assertEquals(Reservations.NONE, doubted.at(15_000));
+    assertEquals(1, doubted.at(94_999).all().size(), "the stamp was right, and the time behind");
   }
 
   @Test
@@ -31,7 +40,7 @@ class ReservationsTest {
         new Reservations(
             List.of(exclusive("ann", "a"), exclusive("eve", "b"), exclusive("eve", "c")));
     List<Reservation> abandoned = before.abandoned(Roster.EMPTY.admit("ann", "s"));
-    Reservation again = new Reservation("eve", "b", true, UNTIL + 1);
+    Reservation again = new Reservation("eve", "b", true, UNTIL + 1, 0, 0);
 
     assertEquals(
         List.of(exclusive("ann", "a"), again),
@@ -102,10 +111,10 @@ class ReservationsTest {
 
   @Test
   void sharedReservationsClashOnlyWithExclusiveOnes() {
-    Reservation other = new Reservation("b", "x", false, UNTIL);
+    Reservation other = new Reservation("b", "x", false, UNTIL, 0, 0);
     Reservations both =
         Reservations.NONE
-            .reserve(List.of(new Reservation("a", "x", false, UNTIL)))
+            .reserve(List.of(new Reservation("a", "x", false, UNTIL, 0, 0)))
             .reserve(List.of(other));
 
     assertEquals(List.of(other), both.clashes(List.of(exclusive("a", "x"))));

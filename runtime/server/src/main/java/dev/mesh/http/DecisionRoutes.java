@@ -34,7 +34,7 @@ final class DecisionRoutes {
     return List.of(
         Route.post(
             "/v1/decisions",
-            call -> answer(201, decisions().propose(DecisionJson.parse(call.json())))),
+            call -> answer(201, decisions().propose(DecisionJson.parse(call.json(), mesh.now())))),
         Route.get("/v1/decisions", this::list).taking("voter"),
         Route.get("/v1/decisions/{id}", this::await).taking("wait"),
         Route.post(

@@ -59,13 +59,13 @@ final class ScheduleRoutes {
     return schedules().remove(name).thenApply(removed -> JsonResponses.ok(gone(name, removed)));
   }
 
-  private static Schedule read(String name, JsonNode json) {
+  private Schedule read(String name, JsonNode json) {
     Json.refuseUnknownFields("a schedule", json, FIELDS);
     String when = JsonFields.text(json, "when").orElseThrow(() -> missing("when", "\"0 3 * * *\""));
     if (!(json.path("task") instanceof ObjectNode task)) {
       throw missing("task", "{\"kind\":\"echo\"}");
     }
-    Schedule schedule = Schedule.of(name, when, TaskJson.parse(task));
+    Schedule schedule = Schedule.of(name, when, TaskJson.parse(task, mesh.now()));
     return schedule
         .zone(JsonFields.text(json, "zone").map(ScheduleRoutes::zone).orElse(schedule.zone()))
         .missed(choice(json, "missed", Missed.values()).orElse(schedule.missed()))

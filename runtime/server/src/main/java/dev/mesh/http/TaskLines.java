@@ -16,6 +16,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -57,6 +58,7 @@ final class TaskLines implements Exchange.BodyReader {
   private final Call call;
   private final Exchange exchange;
   private final Tasks tasks;
+  private final InstantSource clock;
   private final HttpSettings settings;
   private final Optional<Duration> wait;
   private final Outlet out;
@@ -74,22 +76,29 @@ final class TaskLines implements Exchange.BodyReader {
   private boolean isRead;
 
   private TaskLines(
-      Call call, Tasks tasks, HttpSettings settings, Optional<Duration> wait, Outlet out) {
+      Call call,
+      Tasks tasks,
+      InstantSource clock,
+      HttpSettings settings,
+      Optional<Duration> wait,
+      Outlet out) {
     this.call = call;
     this.exchange = call.exchange();
     this.tasks = tasks;
+    this.clock = clock;
     this.settings = settings;
     this.wait = wait;
     this.out = out;
     this.splitter = new LineSplitter(Math.toIntExact(settings.maxBody()));
   }
 
-  static Response response(Call call, Tasks tasks, HttpSettings settings, Optional<Duration> wait) {
+  static Response response(
+      Call call, Tasks tasks, InstantSource clock, HttpSettings settings, Optional<Duration> wait) {
     return Response.stream(
         TYPE,
         out -> {
           out.reportFailureAs(problem -> line(problem.json()));
-          new TaskLines(call, tasks, settings, wait, out).step();
+          new TaskLines(call, tasks, clock, settings, wait, out).step();
         });
   }
 
@@ -111,7 +120,7 @@ final class TaskLines implements Exchange.BodyReader {
     try {
       byte[] json = line.content().orElseThrow(this::tooLong).toArray();
       exchange.memory().checkFits(Json.treeBytes(json));
-      ExtraFields.Submission sent = Errors.contain(() -> ExtraFields.parse(json));
+      ExtraFields.Submission sent = Errors.contain(() -> ExtraFields.parse(json, clock.instant()));
       unsubmitted.add(new Line(line.number(), json.length, sent, answer));
       heldBytes += json.length;
     } catch (RuntimeException e) {

@@ -70,7 +70,8 @@ final class TaskRoutes {
     String type = mediaType(call);
     return switch (type) {
       case TaskLines.TYPE ->
-          CompletableFuture.completedStage(TaskLines.response(call, tasks(), settings, wait));
+          CompletableFuture.completedStage(
+              TaskLines.response(call, tasks(), mesh::now, settings, wait));
       case JsonResponses.TYPE ->
           call.exchange().readBody().thenCompose(body -> submitOne(call, body, wait));
       default ->
@@ -92,7 +93,7 @@ final class TaskRoutes {
   private CompletionStage<Response> submitOne(Call call, byte[] body, Optional<Duration> wait) {
     Tasks tasks = tasks();
     call.exchange().memory().checkFits(Json.treeBytes(body));
-    ExtraFields.Submission sent = ExtraFields.parse(body);
+    ExtraFields.Submission sent = ExtraFields.parse(body, mesh.now());
     CompletionStage<Tasks.Submitted> submitted = tasks.enqueue(traced(sent.task(), call));
     return wait.isEmpty()
         ? submitted.thenApply(it -> accepted(sent, it))

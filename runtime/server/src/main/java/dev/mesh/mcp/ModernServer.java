@@ -26,12 +26,14 @@ final class ModernServer implements McpAsyncToolRepository {
   private static final long LIST_TTL_MILLIS = 300_000;
 
   private final Tools tools;
+  private final TasksExtension tasks;
   private final List<McpSchema.Tool> listed;
   private final List<McpSchema.Tool> callable;
   private final McpServer server;
 
   ModernServer(Tools tools, boolean allTools, TasksExtension tasks) {
     this.tools = tools;
+    this.tasks = tasks;
     this.listed = definitions(tools, allTools);
     this.callable = definitions(tools, true);
     this.server =
@@ -82,7 +84,8 @@ final class ModernServer implements McpAsyncToolRepository {
         .map(result -> result.put("resultType", McpSchema.ResultType.COMPLETE))
         .map(
             result ->
-                TasksExtension.handleFor(context, request, result)
+                tasks
+                    .handleFor(context, request, result)
                     .orElseGet(() -> Sdk.JSON.convertValue(result, McpSchema.CallToolResult.class)))
         .map(McpAsyncResponse::result);
   }

@@ -17,7 +17,6 @@ import io.modelcontextprotocol.modern.McpSchema;
 import io.modelcontextprotocol.modern.server.McpAsyncResponse;
 import io.modelcontextprotocol.modern.server.McpFeature;
 import io.modelcontextprotocol.modern.server.McpRequestContext;
-import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -68,7 +67,7 @@ final class TasksExtension implements McpFeature {
    * Returns a task handle to send instead of the tool's result, if {@code task_submit} timed out
    * while waiting and the client supports this extension.
    */
-  static Optional<McpSchema.CallToolOutcome> handleFor(
+  Optional<McpSchema.CallToolOutcome> handleFor(
       McpRequestContext context, McpSchema.CallToolRequest request, ObjectNode result) {
     boolean hasWaited =
         request.name().equals("task_submit") && Sdk.tree(request.arguments()).has("wait");
@@ -142,9 +141,9 @@ final class TasksExtension implements McpFeature {
    * Describes a task in the extension's terms. The extension reserves the status "failed" for
    * protocol errors, so a failed task is reported as "completed".
    */
-  private static ObjectNode describe(ObjectNode task) {
+  private ObjectNode describe(ObjectNode task) {
     JsonNode history = task.path("history");
-    String now = Instant.now().toString();
+    String now = mesh.now().toString();
     ObjectNode json =
         JsonResponses.object()
             .put("taskId", task.path("id").asText())

@@ -47,7 +47,7 @@ final class MetricRecorder {
   private final MeshApi mesh;
   private final History history;
   private final Path folder;
-  private final Instant started = Instant.now();
+  private final long startedNanos = System.nanoTime();
 
   MetricRecorder(MeshApi mesh, Store store) {
     this.mesh = mesh;
@@ -110,7 +110,9 @@ final class MetricRecorder {
     history.add(now, last);
     history.flush();
     ObjectNode report =
-        history.report(mesh.health().peer(), now, Duration.between(started, now)).json(true);
+        history
+            .report(mesh.health().peer(), now, Duration.ofNanos(System.nanoTime() - startedNanos))
+            .json(true);
     try {
       Files.writeString(folder.resolve(LAST_REPORT), report + "\n");
     } catch (IOException e) {

@@ -14,7 +14,6 @@ import dev.mesh.memory.Memory;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -118,8 +117,12 @@ final class Milestones implements JobApi {
         .thenApply(
             found ->
                 found
-                    .flatMap(it -> JsonFields.time(Json.readTree(it.value().toArray()), "time"))
-                    .map(begun -> Duration.between(begun, Instant.now())))
+                    .flatMap(
+                        it ->
+                            JsonFields.time(
+                                Json.readTree(it.value().toArray()), "time", mesh.now()))
+                    .map(begun -> Duration.between(begun, mesh.now()))
+                    .filter(length -> !length.isNegative()))
         .thenCompose(
             length -> {
               length.ifPresent(it -> json.put("duration", it.toString()));
@@ -160,7 +163,7 @@ final class Milestones implements JobApi {
   private ObjectNode newRecord() {
     return JsonResponses.object()
         .put("peer", mesh.health().peer())
-        .put("time", Instant.now().toString());
+        .put("time", mesh.now().toString());
   }
 
   private Memory memory() {

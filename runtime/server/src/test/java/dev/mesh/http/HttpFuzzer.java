@@ -12,6 +12,7 @@ import dev.mesh.http.route.Target;
 import dev.mesh.mcp.MirroredHeaders;
 import dev.mesh.protocols.swarm.Reservations;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -28,8 +29,8 @@ public final class HttpFuzzer {
   public static void fuzzerTestOneInput(FuzzedDataProvider data) {
     try {
       switch (data.consumeInt(0, 5)) {
-        case 0 -> TaskJson.parse(object(data, TASK_FIELDS).put("kind", "echo"));
-        case 1 -> DecisionJson.parse(object(data, OTHER_FIELDS).put("body", "b"));
+        case 0 -> TaskJson.parse(object(data, TASK_FIELDS).put("kind", "echo"), Instant.now());
+        case 1 -> DecisionJson.parse(object(data, OTHER_FIELDS).put("body", "b"), Instant.now());
         case 2 -> MirroredHeaders.of(Json.readTree(data.consumeRemainingAsBytes()));
         case 3 -> new LineSplitter(16).feed(data.consumeRemainingAsBytes());
         case 4 ->
@@ -45,7 +46,7 @@ public final class HttpFuzzer {
   }
 
   private static List<Reservations.Reservation> reservation(String agent, FuzzedDataProvider data) {
-    return List.of(new Reservations.Reservation(agent, data.consumeString(300), true, 1));
+    return List.of(new Reservations.Reservation(agent, data.consumeString(300), true, 1, 0, 0));
   }
 
   private static ObjectNode object(FuzzedDataProvider data, List<String> fields) {

@@ -101,11 +101,9 @@ class TaskRoutesTest extends RouteTest {
 
   @Test
   void readsADeadlineAsDurationFromNow() {
-    Instant before = Instant.now();
     byte[] task = "{\"kind\":\"echo\",\"deadline\":\"20s\"}".getBytes(StandardCharsets.UTF_8);
-    Instant deadline = TaskJson.parse(task).timing().deadline().orElseThrow();
-    assertFalse(deadline.isBefore(before.plusSeconds(20)), deadline::toString);
-    assertFalse(deadline.isAfter(Instant.now().plusSeconds(20)), deadline::toString);
+    Instant deadline = TaskJson.parse(task, Instant.EPOCH).timing().deadline().orElseThrow();
+    assertEquals(Instant.ofEpochSecond(20), deadline);
   }
 
   @Test
@@ -113,9 +111,12 @@ class TaskRoutesTest extends RouteTest {
     byte[] completed =
         "{\"kind\":\"echo\",\"after\":[\"a\",\"b\"]}".getBytes(StandardCharsets.UTF_8);
     assertEquals(
-        Task.of("echo").after("a", "b").relations(), TaskJson.parse(completed).relations());
+        Task.of("echo").after("a", "b").relations(),
+        TaskJson.parse(completed, Instant.now()).relations());
     byte[] ended = "{\"kind\":\"echo\",\"afterAny\":[\"a\"]}".getBytes(StandardCharsets.UTF_8);
-    assertEquals(Task.of("echo").afterAny("a").relations(), TaskJson.parse(ended).relations());
+    assertEquals(
+        Task.of("echo").afterAny("a").relations(),
+        TaskJson.parse(ended, Instant.now()).relations());
   }
 
   @Test
@@ -124,7 +125,7 @@ class TaskRoutesTest extends RouteTest {
         "{\"kind\":\"echo\",\"limit\":{\"key\":\"a\",\"max\":10,\"per\":\"1s\"}}"
             .getBytes(StandardCharsets.UTF_8);
     Task expected = Task.of("echo").limit("a", 10, Duration.ofSeconds(1));
-    assertEquals(expected.relations(), TaskJson.parse(task).relations());
+    assertEquals(expected.relations(), TaskJson.parse(task, Instant.now()).relations());
   }
 
   @Test

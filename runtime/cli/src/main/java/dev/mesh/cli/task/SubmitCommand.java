@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
@@ -167,10 +166,10 @@ public final class SubmitCommand implements Callable<Integer> {
       task.put("retries", retries);
     }
     if (notBefore != null) {
-      task.put("notBefore", Instant.now().plus(notBefore).toString());
+      task.put("notBefore", notBefore.toString());
     }
     if (deadline != null) {
-      task.put("deadline", Instant.now().plus(deadline).toString());
+      task.put("deadline", deadline.toString());
     }
     if (after != null) {
       after.forEach(task.putArray("after")::add);

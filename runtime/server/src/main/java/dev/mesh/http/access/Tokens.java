@@ -17,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -101,7 +100,7 @@ public final class Tokens {
         JsonResponses.object()
             .put("role", role.text())
             .put("hash", hash(token))
-            .put("created", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString());
+            .put("created", mesh.now().truncatedTo(ChronoUnit.SECONDS).toString());
     return memory()
         .compareAndSet(name, Memory.ABSENT, Json.bytes(stored))
         .thenApply(version -> token)

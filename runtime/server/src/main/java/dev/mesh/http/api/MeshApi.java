@@ -1,5 +1,6 @@
 package dev.mesh.http.api;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -10,6 +11,7 @@ import dev.mesh.metrics.Report;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +31,11 @@ public interface MeshApi {
 
   /** Returns the actor system that runs the peer's streams; empty while the peer starts. */
   Optional<ClassicActorSystemProvider> system();
+
+  /** Returns mesh time; this machine's own time while the peer starts. */
+  default Instant now() {
+    return system().map(it -> MeshClock.get(it).instant()).orElseGet(Instant::now);
+  }
 
   /** Returns all peers that this peer knows, including itself, ordered by id. */
   List<Peer> peers();

@@ -72,16 +72,14 @@ public final class JsonFields {
     return text(object, name).map(text -> Json.duration(name, text));
   }
 
-  /** Reads a time, or a duration from now. */
-  public static Optional<Instant> time(JsonNode object, String name) {
-    return text(object, name).map(text -> parseTime(name, text));
+  /** Reads a time, or a duration from {@code now}. */
+  public static Optional<Instant> time(JsonNode object, String name, Instant now) {
+    return text(object, name).map(text -> parseTime(name, text, now));
   }
 
-  private static Instant parseTime(String name, String text) {
+  private static Instant parseTime(String name, String text, Instant now) {
     try {
-      return DurationText.parse(text)
-          .map(fromNow -> Instant.now().plus(fromNow))
-          .orElseGet(() -> Instant.parse(text));
+      return DurationText.parse(text).map(now::plus).orElseGet(() -> Instant.parse(text));
     } catch (DateTimeException | ArithmeticException e) {
       throw Problem.invalid(
           "'%s' must be a duration like 20s or a time like 2030-01-31T12:00:00Z, not \"%s\""

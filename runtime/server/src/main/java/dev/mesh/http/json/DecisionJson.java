@@ -25,7 +25,7 @@ public final class DecisionJson {
 
   private DecisionJson() {}
 
-  public static Proposal parse(JsonNode json) {
+  public static Proposal parse(JsonNode json, Instant now) {
     Json.refuseUnknownFields("a proposal", json, PROPOSAL_FIELDS);
     if (json.path("voters").isArray() && json.path("voters").isEmpty()) {
       throw Problem.invalid("'voters' is empty; name some, or leave the field out for all peers");
@@ -38,7 +38,7 @@ public final class DecisionJson {
             .asUtf8(),
         json.path("voters").asText().equals("all") ? List.of() : JsonFields.texts(json, "voters"),
         JsonFields.decimal(json, "threshold").orElse(Proposal.DEFAULT_THRESHOLD),
-        JsonFields.time(json, "deadline"),
+        JsonFields.time(json, "deadline", now),
         protocol(JsonFields.text(json, "protocol").orElse("raft")));
   }
 

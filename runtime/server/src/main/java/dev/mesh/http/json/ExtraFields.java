@@ -3,6 +3,7 @@ package dev.mesh.http.json;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.task.Task;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,11 +25,11 @@ public final class ExtraFields {
     }
   }
 
-  /** Parses a task like {@link TaskJson#parse(byte[])}, but accepts extra fields. */
-  public static Submission parse(byte[] json) {
+  /** Parses a task like {@link TaskJson#parse(byte[], Instant)}, but accepts extra fields. */
+  public static Submission parse(byte[] json, Instant now) {
     ObjectNode task = TaskJson.object(json);
     Optional<String> warning = removeFrom(task);
-    return new Submission(TaskJson.parse(task), warning);
+    return new Submission(TaskJson.parse(task, now), warning);
   }
 
   /** Removes the extra fields of a task. Returns the warning, if there were any. */

@@ -17,6 +17,7 @@ import dev.mesh.task.TasksException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -61,16 +62,16 @@ public final class TaskJson {
     try {
       ObjectNode known = root.deepCopy();
       ExtraFields.removeFrom(known);
-      parse(known);
+      parse(known, Instant.now());
     } catch (TasksException e) {
       throw Problem.of(e);
     }
     return root;
   }
 
-  /** Parses a task. */
-  public static Task parse(byte[] json) {
-    return parse(object(json));
+  /** Parses a task. Its durations count from {@code now}. */
+  public static Task parse(byte[] json, Instant now) {
+    return parse(object(json), now);
   }
 
   static ObjectNode object(byte[] json) {
@@ -81,7 +82,7 @@ public final class TaskJson {
   }
 
   /** Parses a task that is part of another object. */
-  public static Task parse(ObjectNode root) {
+  public static Task parse(ObjectNode root, Instant now) {
     Json.refuseUnknownFields("a task", root, FIELDS);
     Task task =
         Task.of(
@@ -98,8 +99,8 @@ public final class TaskJson {
             .orElse(task);
     task = JsonFields.integer(root, "priority").map(task::priority).orElse(task);
     task = JsonFields.integer(root, "retries").map(task::retries).orElse(task);
-    task = JsonFields.time(root, "notBefore").map(task::notBefore).orElse(task);
-    task = JsonFields.time(root, "deadline").map(task::deadline).orElse(task);
+    task = JsonFields.time(root, "notBefore", now).map(task::notBefore).orElse(task);
+    task = JsonFields.time(root, "deadline", now).map(task::deadline).orElse(task);
     task = JsonFields.text(root, "group").map(task::group).orElse(task);
     task = JsonFields.text(root, "notify").map(TaskJson::url).map(task::notifyUrl).orElse(task);
     return agree(root.path("agree"), limit(root, after(root, trace(root, task))));

@@ -91,7 +91,7 @@ final class ConsensusTool {
     assignment(call.arguments.get("proposal"))
         .ifPresent(body -> markAsAssignment(json, body, call.swarm().id()));
     call.text("proposal_id").ifPresent(id -> json.put("id", id));
-    Proposal proposal = DecisionJson.parse(json);
+    Proposal proposal = DecisionJson.parse(json, call.mesh.now());
     return call.agents("agents")
         .thenCompose(
             voters -> {

@@ -36,7 +36,7 @@ final class MessageTools {
         call.content("message")
             .orElseThrow(() -> Problem.missing("message", "\"the API has changed\""))
             .asUtf8();
-    Mailbox.Message message = new Mailbox.Message(id, from, System.currentTimeMillis(), text);
+    Mailbox.Message message = new Mailbox.Message(id, from, call.mesh.now().toEpochMilli(), text);
     boolean isBroadcast = call.texts("to").contains(ToolCall.ALL);
     Swarm swarm = call.swarm();
     return call.agents("to")

@@ -52,9 +52,12 @@ final class PathTool {
               .formatted(ttl));
     }
     boolean exclusive = !call.text("mode").equals(Optional.of("shared"));
-    long untilMillis = System.currentTimeMillis() + ttl.toMillis();
+    long nowMillis = call.mesh.now().toEpochMilli();
     return call.texts("paths").stream()
-        .map(path -> new Reservation(call.name(), path, exclusive, untilMillis))
+        .map(
+            path ->
+                new Reservation(
+                    call.name(), path, exclusive, nowMillis + ttl.toMillis(), nowMillis, 0))
         .toList();
   }
 

@@ -17,6 +17,7 @@ import dev.mesh.protocols.swarm.Reservations.Reservation;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmKeys;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,7 @@ import org.apache.pekko.stream.javadsl.Sink;
  */
 final class Swarm {
   private final String id;
+  private final InstantSource clock;
   private final Memory memory;
   private final Locks sessions;
   private final TypedMemory<Roster> roster;
@@ -39,6 +41,7 @@ final class Swarm {
 
   Swarm(String id, MeshApi mesh) {
     this.id = Roster.checkName("a swarm", id);
+    this.clock = mesh::now;
     this.memory =
         mesh.memory(SwarmKeys.namespace(id)).orElseThrow(() -> Problem.starting(mesh.health()));
     this.sessions = mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
@@ -154,7 +157,7 @@ final class Swarm {
                 reservations.update(
                     SwarmKeys.RESERVATIONS,
                     Reservations.NONE,
-                    it -> change.apply(it.without(abandoned).at(System.currentTimeMillis()))));
+                    it -> change.apply(it.without(abandoned).at(clock.millis()))));
   }
 
   /**

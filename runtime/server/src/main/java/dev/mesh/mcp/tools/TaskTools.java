@@ -25,7 +25,7 @@ final class TaskTools {
             .put("kind", call.text("kind").orElse(AGENT_KIND));
     Duration wait = call.waitTime();
     return call.tasks()
-        .enqueue(TaskJson.parse(task))
+        .enqueue(TaskJson.parse(task, call.mesh.now()))
         .thenCompose(submitted -> awaitAccepted(call.tasks(), submitted.view(), wait))
         .thenApply(TaskJson::write);
   }

@@ -10,6 +10,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -51,7 +52,8 @@ class TaskTraceTest {
   }
 
   private static Task parse(String fields) {
-    return TaskJson.parse(("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8));
+    return TaskJson.parse(
+        ("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8), Instant.EPOCH);
   }
 
   private static Optional<String> traced(Task task, String parent, String state) {
