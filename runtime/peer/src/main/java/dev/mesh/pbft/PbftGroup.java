@@ -21,8 +21,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import org.apache.pekko.actor.typed.ActorRef;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** This participant's access to one pBFT group. Thread-safe; nothing here blocks. */
 public final class PbftGroup {
@@ -34,7 +36,7 @@ public final class PbftGroup {
   private final ReplicaSet replicas;
   private final Verifier verifier;
   private final OpenCalls calls;
-  private final ActorRef<PbftActor.Command> actor;
+  private final Consumer<PbftActor.Command> actor;
   private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
   private volatile Optional<PbftStatus> status = Optional.empty();
   private volatile Optional<String> stopReason = Optional.empty();
@@ -47,8 +49,9 @@ public final class PbftGroup {
     this.verifier = new Verifier(replicas, Limits.USUAL, service.keys);
     this.calls = OpenCalls.get(service.system);
     this.actor =
-        service.system.systemActorOf(
-            PbftActor.create(this, machine),
+        service.parent.spawn(
+            Behaviors.supervise(PbftActor.create(this, machine))
+                .onFailure(SupervisorStrategy.stop()),
             "pbft-" + name.replace('/', ':'),
             DispatcherSelector.fromConfig(EventLoop.DISPATCHER));
   }
@@ -119,7 +122,7 @@ public final class PbftGroup {
           "too many calls wait for the group '%s'; try again later".formatted(name));
     }
     OpenCalls.Call<Bytes> call = calls.open(service.settings.callTimeout(), PbftGroup::unanswered);
-    actor.tell(new PbftActor.Propose(command, call));
+    actor.accept(new PbftActor.Propose(command, call));
     return call.whenComplete((answer, failure) -> room.release(bytes))
         .thenApply(this::checkWasRead)
         .minimalCompletionStage();
@@ -153,7 +156,7 @@ public final class PbftGroup {
                     Reason.UNAVAILABLE,
                     "this peer's replica of '%s' has not reached sequence number %d (%s)"
                         .formatted(name, sequence, why)));
-    actor.tell(new PbftActor.TakeSnapshot(sequence, call));
+    actor.accept(new PbftActor.TakeSnapshot(sequence, call));
     return call;
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.pbft;
 import com.typesafe.config.ConfigException;
 import dev.mesh.events.Offence;
 import dev.mesh.groups.link.EventLoop;
+import dev.mesh.groups.link.Parent;
 import dev.mesh.pbft.link.Ed25519;
 import dev.mesh.pbft.link.PbftTransport;
 import dev.mesh.pbft.link.SigningKey;
@@ -44,6 +45,7 @@ public final class PbftService {
   private static final int NUMBER_BITS = 20;
 
   final ActorSystem<?> system;
+  final Parent parent;
   final PbftSettings settings;
   final Store store;
   final Ed25519 keys;
@@ -70,11 +72,13 @@ public final class PbftService {
    */
   public PbftService(
       ActorSystem<?> system,
+      Parent parent,
       PbftSettings settings,
       Store store,
       long incarnation,
       Consumer<Offence> onOffence) {
     this.system = system;
+    this.parent = parent;
     this.settings = settings;
     this.store = store;
     this.firstRequestNumber = incarnation << NUMBER_BITS;

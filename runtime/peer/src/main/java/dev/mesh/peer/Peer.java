@@ -64,6 +64,7 @@ public final class Peer implements Extension {
   private final PeerState state;
   private final PeerLifecycle lifecycle = new PeerLifecycle();
   private final GossipHub gossip = new GossipHub();
+  private final ServiceActors actors = new ServiceActors();
   private final Shards shards = new Shards();
   private final ActorRef<PeerGuardian.Command> guardian;
   private final MemoryService memory;
@@ -86,16 +87,18 @@ public final class Peer implements Extension {
     this.evidence = new EvidenceLog(store, state, gossip, calls, MeshClock.get(system));
     this.pbft =
         PbftSettings.of(system.settings().config())
-            .map(it -> new PbftService(system, it, store, incarnation, evidence::record));
+            .map(it -> new PbftService(system, actors, it, store, incarnation, evidence::record));
     pbft.ifPresent(it -> evidence.checkProofsWith(it.keys()));
     ReplicatedLogExtension logs = ReplicatedLogExtension.get(system);
     this.replicatedGroups =
         new ReplicatedGroups(system, settings.replication().groupTimeout(), state::group);
-    this.locks = new LockService(system, serviceGroup(system, LockService.GROUP), self.value());
+    this.locks =
+        new LockService(system, actors, serviceGroup(system, LockService.GROUP), self.value());
     this.memory = new MemoryService(system, settings.memory(), new SessionedLog(logs::log), locks);
     this.decisions =
         new DecisionService(
             system,
+            actors,
             new DecisionService.Environment(
                 state,
                 lifecycle.ready(),
@@ -115,16 +118,17 @@ public final class Peer implements Extension {
                     updates,
                     events,
                     gossip,
-                    lifecycle)),
+                    lifecycle,
+                    actors)),
             PeerRefs.guardian(incarnation),
             Props.empty());
     retireAtShutdown(CoordinatedShutdown.get(system));
-    system.systemActorOf(
+    actors.spawn(
         ExpiryKeeper.create(
             settings.memory(),
             new ExpiryKeeper.Environment(
                 logs::log, locks, state::groupsLed, MeshClock.get(system))),
-        "mesh-memory",
+        "expiry",
         Props.empty());
   }
 

@@ -2,7 +2,6 @@ package dev.mesh.peer;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvents;
-import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.peer.protocols.ClusterMembership;
 import dev.mesh.peer.protocols.DiscoveryActor;
@@ -17,16 +16,12 @@ import dev.mesh.persistence.serialization.MeshIdentity;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.discovery.FoundedMesh;
-import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationEvent;
-import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorInitializationException;
@@ -39,8 +34,6 @@ import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
-import org.apache.pekko.cluster.ClusterEvent;
-import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.SelfUp;
 import org.apache.pekko.cluster.typed.Subscribe;
@@ -55,12 +48,11 @@ import org.apache.pekko.cluster.typed.Subscribe;
  *       reaches a majority, and knows the committed directory and mesh time.
  * </ol>
  *
- * <p>{@link ProtocolActors} restarts the actors that can rebuild their state. If any other actor
- * fails, the whole peer fails, and a new process recovers from disk.
+ * <p>The children come from {@link ProtocolActors}, {@link GroupService}, {@link TaskService} and
+ * {@link ServiceActors}. An actor that can rebuild its state is restarted. If an actor that the
+ * guardian watches fails, the whole peer fails, and a new process recovers from disk.
  */
 public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
-  private static final Duration LEDGER_RETRY = Duration.ofMillis(500);
-
   /** The messages of the guardian. */
   public sealed interface Command {}
 
@@ -92,9 +84,9 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
 
   private record DirectoryChanged() implements Command {}
 
-  private record AskLedger(Tasks tasks) implements Command {}
+  private record LedgerAnswers() implements Command {}
 
-  private record LedgerAsked(Tasks tasks, boolean answered) implements Command {}
+  private record ChildWanted() implements Command {}
 
   /** The dependencies of the guardian. */
   record Environment(
@@ -104,7 +96,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
       PeerUpdates updates,
       MeshEvents events,
       GossipHub gossip,
-      PeerLifecycle lifecycle) {}
+      PeerLifecycle lifecycle,
+      ServiceActors serviceActors) {}
 
   private final Environment environment;
   private final MeshSettings settings;
@@ -162,6 +155,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     protocols.startOperations(
         environment.store(), id -> tasks.map(it -> it.handlerOf(id)).orElse(RunningHandler.NONE));
     environment.services().shards().start(context, peer);
+    environment.serviceActors().onWanted(() -> self.tell(new ChildWanted()));
     // The serializer must know this mesh before the first message arrives.
     metadata.mesh().ifPresent(known -> MeshIdentity.get(context.getSystem()).set(known.id()));
     cluster
@@ -186,8 +180,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .onMessage(ClockSettled.class, settled -> serveIfReady())
         .onMessage(PeerFailed.class, this::onPeerFailed)
         .onMessage(DirectoryChanged.class, this::onDirectoryChanged)
-        .onMessage(AskLedger.class, this::onAskLedger)
-        .onMessage(LedgerAsked.class, this::onLedgerAsked)
+        .onMessage(LedgerAnswers.class, this::onLedgerAnswers)
+        .onMessage(ChildWanted.class, this::onChildWanted)
         .onSignal(Terminated.class, this::onTerminated)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -216,22 +210,11 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private Behavior<Command> onUp(IsUp event) {
     up = true;
     if (!settings.protocols().manageCluster()) {
-      discover(seedsAndMembers());
+      List<String> contacts = new ArrayList<>(settings.seeds());
+      contacts.addAll(members.allAddresses());
+      discover(contacts);
     }
     return serveIfReady();
-  }
-
-  /**
-   * Returns the first contacts of an embedded peer: its seeds, and the members of the application's
-   * cluster.
-   */
-  private List<String> seedsAndMembers() {
-    List<String> contacts = new ArrayList<>(settings.seeds());
-    ClusterEvent.CurrentClusterState cluster = Cluster.get(getContext().getSystem()).state();
-    for (Member member : cluster.getMembers()) {
-      contacts.add(ClusterMembership.hostPort(member.address()));
-    }
-    return contacts;
   }
 
   private Behavior<Command> onDiscovered(Discovered discovered) {
@@ -270,7 +253,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
             settings,
             environment.services(),
             peer,
-            this::workerLiveness,
+            members::workerLiveness,
             protocols.recorder());
     GroupService groupService =
         new GroupService(
@@ -311,14 +294,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
    * leadership.
    */
   private Behavior<Command> onRetire(Retire retire) {
-    DiscoveryActor.PeerStops stops = new DiscoveryActor.PeerStops(peer.id(), peer.incarnation());
-    for (PeerId other : state.registry()) {
-      if (!other.equals(peer.id())) {
-        peer.refs()
-            .<DiscoveryActor.Command>at(other, PeerActor.DISCOVERY)
-            .ifPresent(there -> there.tell(stops));
-      }
-    }
+    protocols.announceStop();
     tasks.ifPresent(TaskService::giveBack);
     environment.services().shards().retire();
     groups.ifPresentOrElse(
@@ -355,7 +331,9 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     Tasks started = service.start();
     lifecycle.ready().complete(started);
     protocols.startGossip(proxies, environment.gossip(), service::facts);
-    askLedger(started);
+    ActorRef<Command> self = getContext().getSelf();
+    getContext()
+        .spawn(LedgerProbe.create(started, () -> self.tell(new LedgerAnswers())), "ledger-probe");
   }
 
   private Behavior<Command> onPeerFailed(PeerFailed failed) {
@@ -363,40 +341,13 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     return this;
   }
 
-  /**
-   * Lists one task to see whether the task ledger answers. This peer reports normal mode only after
-   * the ledger has answered.
-   */
-  private void askLedger(Tasks ledger) {
-    getContext()
-        .pipeToSelf(
-            ledger.list(new Tasks.Query(Optional.empty(), 1, Optional.empty())),
-            (listed, failure) -> new LedgerAsked(ledger, failure == null));
-  }
-
-  private Behavior<Command> onAskLedger(AskLedger ask) {
-    askLedger(ask.tasks());
+  private Behavior<Command> onLedgerAnswers(LedgerAnswers answers) {
+    condition.onLedgerAnswers();
     return this;
   }
 
-  private Behavior<Command> onLedgerAsked(LedgerAsked asked) {
-    if (asked.answered()) {
-      condition.onLedgerAnswers();
-    } else {
-      getContext().scheduleOnce(LEDGER_RETRY, getContext().getSelf(), new AskLedger(asked.tasks()));
-    }
+  private Behavior<Command> onChildWanted(ChildWanted wanted) {
+    environment.serviceActors().startWanted(getContext());
     return this;
-  }
-
-  /**
-   * Returns the live, failed and stopped workers. A worker has the same incarnation number as its
-   * peer. Thread-safe.
-   */
-  private WorkerLiveness workerLiveness() {
-    Map<PeerId, Long> live = members.incarnations();
-    Map<PeerId, Health> health = state.health();
-    live.keySet().removeIf(id -> health.get(id) == Health.FAILED || peer.isStopping(id));
-    return new WorkerLiveness(
-        live, state.healthReport().failedIncarnations(), state.stoppedIncarnations());
   }
 }

@@ -15,6 +15,7 @@ import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.protocols.ReputationActor;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationRecorder;
@@ -99,6 +100,18 @@ final class ProtocolActors {
                 new DiscoveryActor.Environment(peer, metadata, seeds, reports, recorder)),
             PeerActor.DISCOVERY.path(),
             ReplicaManager.dispatcher()));
+  }
+
+  /** Tells the discovery of all other peers that this peer stops. */
+  void announceStop() {
+    DiscoveryActor.PeerStops stops = new DiscoveryActor.PeerStops(peer.id(), peer.incarnation());
+    for (PeerId other : peer.state().registry()) {
+      if (!other.equals(peer.id())) {
+        peer.refs()
+            .<DiscoveryActor.Command>at(other, PeerActor.DISCOVERY)
+            .ifPresent(there -> there.tell(stops));
+      }
+    }
   }
 
   void startPartitionJudge(Consumer<Verdict> onVerdict) {

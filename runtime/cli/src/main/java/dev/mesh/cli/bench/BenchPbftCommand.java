@@ -9,6 +9,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.groups.link.Parent;
 import dev.mesh.pbft.PbftService;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.pbft.link.SigningKey;
@@ -110,6 +111,7 @@ public final class BenchPbftCommand implements Callable<Integer> {
     PbftService client =
         new PbftService(
             system,
+            Parent.of(system),
             settings,
             store,
             System.currentTimeMillis(),

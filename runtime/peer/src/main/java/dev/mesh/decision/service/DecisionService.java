@@ -8,6 +8,7 @@ import dev.mesh.decision.Proposal;
 import dev.mesh.decision.Protocol;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.groups.calls.Watches;
+import dev.mesh.groups.link.Parent;
 import dev.mesh.pbft.PbftService;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.state.PeerState;
@@ -74,13 +75,13 @@ public final class DecisionService implements Decisions {
   private final Optional<PbftProtocol> pbft;
   private final Map<String, Validator> validators = new ConcurrentHashMap<>();
 
-  public DecisionService(ActorSystem<?> system, Environment environment) {
+  public DecisionService(ActorSystem<?> system, Parent parent, Environment environment) {
     this.calls = OpenCalls.get(system);
     this.clock = MeshClock.get(system);
     this.peer = environment.state();
     this.delivery = new Delivery(environment.tasks(), peer, environment.agents());
     this.raft = new RaftProtocol(environment.group(), delivery, clock);
-    this.gossip = new GossipProtocol(system, environment, delivery);
+    this.gossip = new GossipProtocol(system, parent, environment, delivery);
     this.pbft =
         environment.pbft().map(service -> new PbftProtocol(system, service, peer.self(), delivery));
   }

@@ -1,6 +1,7 @@
 package dev.mesh.decision.service;
 
 import dev.mesh.clock.MeshClock;
+import dev.mesh.groups.link.Parent;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.PeerId;
@@ -19,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
@@ -34,21 +35,24 @@ final class GossipProtocol implements VotingProtocol {
   private final MeshClock clock;
   private final PeerState peer;
   private final Duration interval;
-  private final ActorRef<GossipVotingActor.Command> actor;
+  private final Consumer<GossipVotingActor.Command> actor;
   private volatile List<Decision> localCopies = List.of();
 
   GossipProtocol(
-      ActorSystem<?> system, DecisionService.Environment environment, Delivery delivery) {
+      ActorSystem<?> system,
+      Parent parent,
+      DecisionService.Environment environment,
+      Delivery delivery) {
     this.calls = OpenCalls.get(system);
     this.clock = MeshClock.get(system);
     this.peer = environment.state();
     this.interval = environment.gossipInterval();
     this.actor =
-        system.systemActorOf(
+        parent.spawn(
             Behaviors.supervise(
                     GossipVotingActor.create(environment, delivery, all -> localCopies = all))
                 .onFailure(SupervisorStrategy.stop()),
-            "mesh-decisions",
+            "gossip-voting",
             DispatcherSelector.blocking());
   }
 
@@ -124,14 +128,14 @@ final class GossipProtocol implements VotingProtocol {
       Function<GossipVoting, Optional<T>> attempt, Duration timeout) {
     OpenCalls.Call<T> answer = calls.open(timeout, DecisionService::unanswered);
     answer.beginAttempt();
-    actor.tell(new GossipVotingActor.Request<>(attempt, answer::isDone, answer));
+    actor.accept(new GossipVotingActor.Request<>(attempt, answer::isDone, answer));
     return answer;
   }
 
   private <T> CompletionStage<T> await(
       Function<GossipVoting, Optional<T>> attempt, BooleanSupplier isOver) {
     CompletableFuture<T> answer = calls.open(DecisionService::unanswered);
-    actor.tell(new GossipVotingActor.Request<>(attempt, isOver, answer));
+    actor.accept(new GossipVotingActor.Request<>(attempt, isOver, answer));
     return answer;
   }
 }

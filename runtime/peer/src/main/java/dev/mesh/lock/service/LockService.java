@@ -1,5 +1,6 @@
 package dev.mesh.lock.service;
 
+import dev.mesh.groups.link.Parent;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.LockException.Code;
 import dev.mesh.lock.LockFactory;
@@ -12,11 +13,9 @@ import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Names;
-import dev.mesh.protocols.locks.Claim;
 import dev.mesh.protocols.locks.LockAnswer;
 import dev.mesh.protocols.locks.LockAnswer.Outcome;
 import dev.mesh.protocols.locks.LockCommand;
-import dev.mesh.protocols.locks.LockTable;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import dev.mesh.protocols.locks.SessionExpiry;
@@ -32,13 +31,13 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
 
 /**
  * Implements locks and sessions at this peer. One Raft group keeps the table of all locks, and is
@@ -74,9 +73,7 @@ public final class LockService implements Locks {
   private final ServiceGroup group;
   private final String peer;
   private final Duration defaultTimeout;
-  private final SessionExpiry expiry = new SessionExpiry();
-  private final ConcurrentMap<LockRequest.Id, CompletableFuture<Long>> waiting =
-      new ConcurrentHashMap<>();
+  private final Consumer<LockActor.Command> actor;
 
   /**
    * Generates request numbers. The numbers start at the current time, so that no number is reused
@@ -90,7 +87,7 @@ public final class LockService implements Locks {
   /**
    * @param peer the id of this peer, used as the owner name of the peer's own session
    */
-  public LockService(ActorSystem<?> system, ServiceGroup group, String peer) {
+  public LockService(ActorSystem<?> system, Parent parent, ServiceGroup group, String peer) {
     this.system = system;
     this.calls = OpenCalls.get(system);
     this.group = group;
@@ -98,10 +95,11 @@ public final class LockService implements Locks {
     this.defaultTimeout =
         CheckedConfig.section(system.settings().config(), "mesh.locks")
             .duration("session-timeout", SHORTEST_TIMEOUT, LONGEST_TIMEOUT);
+    SessionExpiry expiry = new SessionExpiry();
+    this.actor = parent.spawn(LockActor.create(group, expiry), LockActor.NAME, Props.empty());
     group.host(
-        () -> new LockMachine(expiry, this::granted),
-        Duration.ofMillis(SessionExpiry.INTERVAL_MILLIS),
-        this::endOverdue);
+        () -> new LockMachine(expiry, grant -> actor.accept(new LockActor.Granted(grant))),
+        () -> actor.accept(LockActor.Signal.REPLICA_OPENED));
   }
 
   ActorSystem<?> system() {
@@ -153,24 +151,6 @@ public final class LockService implements Locks {
                     ? keep(open, false)
                     : CompletableFuture.completedStage(
                         KeptSession.start(this, open.session(), lease)));
-  }
-
-  // ---- the replica of this peer
-
-  private void granted(LockTable.Grant grant) {
-    Claim claim = grant.claim();
-    CompletableFuture<Long> request =
-        waiting.get(new LockRequest.Id(claim.session(), grant.lock(), claim.request()));
-    if (request != null) {
-      system.executionContext().execute(() -> request.complete(claim.token()));
-    }
-  }
-
-  /** Ends the sessions that were not renewed in time. */
-  private void endOverdue() {
-    expiry
-        .overdue(SessionClock.now().monotonicMillis())
-        .forEach(command -> group.propose(command.toBytes()));
   }
 
   // ---- calls
@@ -310,12 +290,12 @@ public final class LockService implements Locks {
     LockRequest.Id id = new LockRequest.Id(session, name, numbers.incrementAndGet());
     OpenCalls.Call<Long> granted =
         calls.open(wait.plus(RETRY_TIMEOUT.multipliedBy(2)), LockService::unanswered);
-    waiting.put(id, granted);
+    actor.accept(new LockActor.Await(id, granted));
     LockRequest request = new LockRequest(this, id, joins, wait, granted);
     CompletionStage<Long> answer = granted;
     answer.whenComplete(
         (token, failure) -> {
-          waiting.remove(id);
+          actor.accept(new LockActor.Forget(id));
           request.ended(failure);
         });
     request.send(permits, wait);

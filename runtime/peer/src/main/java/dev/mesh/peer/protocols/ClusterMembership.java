@@ -1,9 +1,12 @@
 package dev.mesh.peer.protocols;
 
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.peer.state.PeerState;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.discovery.ClusterView;
+import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.partition.PartitionJudge;
+import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -36,6 +39,7 @@ public final class ClusterMembership {
 
   private final Cluster cluster;
   private final PeerRefs refs;
+  private final PeerContext peer;
   private final PeerId self;
   private final Supplier<Set<PeerId>> reachable;
 
@@ -48,6 +52,7 @@ public final class ClusterMembership {
       ActorSystem<?> system, PeerContext peer, Supplier<Set<PeerId>> reachable) {
     this.cluster = Cluster.get(system);
     this.refs = peer.refs();
+    this.peer = peer;
     this.self = peer.id();
     this.reachable = reachable;
   }
@@ -117,6 +122,23 @@ public final class ClusterMembership {
       refs.incarnation(member).ifPresent(number -> incarnations.put(member, number));
     }
     return incarnations;
+  }
+
+  /** Returns the live, failed and stopped workers. A worker has the incarnation of its peer. */
+  public WorkerLiveness workerLiveness() {
+    PeerState state = peer.state();
+    Map<PeerId, Long> live = incarnations();
+    Map<PeerId, Health> health = state.health();
+    live.keySet().removeIf(id -> health.get(id) == Health.FAILED || peer.isStopping(id));
+    return new WorkerLiveness(
+        live, state.healthReport().failedIncarnations(), state.stoppedIncarnations());
+  }
+
+  /** Returns host:port of every member, strangers included. */
+  public List<String> allAddresses() {
+    List<String> addresses = new ArrayList<>();
+    cluster.state().getMembers().forEach(member -> addresses.add(hostPort(member.address())));
+    return addresses;
   }
 
   /** Returns the addresses of the members with these ids, strangers included. */

@@ -32,7 +32,7 @@ public final class ServiceGroup {
   private final ReplicatedGroups groups;
   private final Supplier<Directory> directory;
   private final ReplicatedLogExtension logs;
-  private final AtomicBoolean isTicking = new AtomicBoolean();
+  private final AtomicBoolean isOpened = new AtomicBoolean();
 
   /** The latest attempt to create the group; null before the first. */
   private CompletableFuture<GroupId> creation;
@@ -56,18 +56,46 @@ public final class ServiceGroup {
    * @param leaderTick runs after each {@code interval} while the replica leads
    */
   public void host(Supplier<ReplicatedMachine> machine, Duration interval, Runnable leaderTick) {
-    Runnable tick = () -> known().filter(groups::isLeader).ifPresent(group -> leaderTick.run());
+    Runnable tick =
+        () -> {
+          if (isLeader()) {
+            leaderTick.run();
+          }
+        };
+    host(
+        machine,
+        () ->
+            system
+                .scheduler()
+                .scheduleWithFixedDelay(interval, interval, tick, system.executionContext()));
+  }
+
+  /**
+   * Lets this peer hold a replica of the group.
+   *
+   * @param machine creates an empty machine for the replica
+   * @param onOpened runs once, when this peer opens its first replica
+   */
+  public void host(Supplier<ReplicatedMachine> machine, Runnable onOpened) {
     MachineRegistry.get(system)
         .register(
             name,
             () -> {
-              if (isTicking.compareAndSet(false, true)) {
-                system
-                    .scheduler()
-                    .scheduleWithFixedDelay(interval, interval, tick, system.executionContext());
+              if (isOpened.compareAndSet(false, true)) {
+                onOpened.run();
               }
               return machine.get();
             });
+  }
+
+  /** Returns whether this peer has opened a replica of the group since its start. */
+  public boolean isOpened() {
+    return isOpened.get();
+  }
+
+  /** Returns whether this peer's replica leads the group. */
+  public boolean isLeader() {
+    return known().filter(groups::isLeader).isPresent();
   }
 
   private Optional<GroupId> known() {
