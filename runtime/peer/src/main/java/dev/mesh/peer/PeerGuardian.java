@@ -9,6 +9,7 @@ import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.MeshSettings;
+import dev.mesh.peer.shards.EntityType;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.OpenCalls;
@@ -329,6 +330,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private void serve() {
     TaskService service = tasks.orElseThrow();
     Tasks started = service.start();
+    environment.services().shards().keepAlive(EntityType.HASH);
     lifecycle.ready().complete(started);
     protocols.startGossip(proxies, environment.gossip(), service::facts);
     ActorRef<Command> self = getContext().getSelf();

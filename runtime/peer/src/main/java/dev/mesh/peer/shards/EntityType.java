@@ -1,9 +1,11 @@
 package dev.mesh.peer.shards;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.HashPlacement;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * A fixed number of entities, each in a shard of its own.
@@ -22,6 +24,13 @@ public record EntityType<M>(
     int count,
     IntFunction<Behavior<M>> behavior,
     IntFunction<Optional<PeerId>> preferredHost) {
+
+  /**
+   * The shards of hash placement. Their entities get no messages: a peer names the shards that it
+   * hosts in its standing bid, and the ledgers send it the tasks.
+   */
+  public static final EntityType<Void> HASH =
+      new EntityType<>("hash", Void.class, HashPlacement.SHARDS, number -> Behaviors.empty());
 
   /** Creates a type whose entities are spread by the hash ring. */
   public EntityType(String name, Class<M> messages, int count, IntFunction<Behavior<M>> behavior) {

@@ -3,6 +3,7 @@ package dev.mesh.peer.shards;
 import dev.mesh.peer.protocols.ClusterMembership;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
@@ -54,7 +55,7 @@ final class HostFinder {
     }
     Map<PeerId, String> available = new HashMap<>(answering);
     available.keySet().removeIf(id -> !canHost(id));
-    Optional<String> obstacle =
+    Optional<Finding> obstacle =
         peer.settings().manageCluster() ? Optional.empty() : obstacle(strangers, silent);
     return new Hosts(ring, Map.copyOf(available), obstacle, Set.copyOf(answering.values()));
   }
@@ -76,22 +77,29 @@ final class HostFinder {
     return !isReadOnly && zones.containsKey(id) && !zones.get(id).equals(Directory.WITNESS_ZONE);
   }
 
-  private Optional<String> obstacle(Set<String> strangers, Set<String> silent) {
+  private Optional<Finding> obstacle(Set<String> strangers, Set<String> silent) {
     if (!strangers.isEmpty()) {
-      return Optional.of(
-          ("shards cannot move, because the application's cluster has members that are no peers"
-                  + " (%s); add \"%s\" to pekko.cluster.roles at all peers, and at no other member")
-              .formatted(String.join(", ", strangers), Region.PEER_ROLE));
+      return obstacle(
+          "has members that are no peers",
+          strangers,
+          "add \"%s\" to pekko.cluster.roles at all peers, and at no other member"
+              .formatted(Region.PEER_ROLE));
     } else if (silent.isEmpty()) {
       return Optional.empty();
     } else if (cluster.downingProvider() instanceof NoDowning) {
-      return Optional.of(
-          ("shards cannot move, because the application's cluster removes no dead member (%s);"
-                  + " set pekko.cluster.downing-provider-class, or down the member yourself")
-              .formatted(String.join(", ", silent)));
+      return obstacle(
+          "removes no dead member",
+          silent,
+          "set pekko.cluster.downing-provider-class, or down the member yourself");
     }
+    return obstacle("still has silent members", silent, "wait until the cluster has removed them");
+  }
+
+  private static Optional<Finding> obstacle(String what, Set<String> members, String remedy) {
     return Optional.of(
-        "shards cannot move until the application's cluster removes its silent members (%s)"
-            .formatted(String.join(", ", silent)));
+        new Finding(
+            "shards cannot move, because the application's cluster %s (%s); stand-ins do their work"
+                .formatted(what, String.join(", ", members)),
+            remedy));
   }
 }

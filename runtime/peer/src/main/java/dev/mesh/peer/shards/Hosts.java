@@ -1,6 +1,7 @@
 package dev.mesh.peer.shards;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.placement.HashPlacement;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +19,7 @@ import java.util.function.Predicate;
 record Hosts(
     HashPlacement ring,
     Map<PeerId, String> available,
-    Optional<String> obstacle,
+    Optional<Finding> obstacle,
     Set<String> answering) {
 
   /** Returns the peer that should host an entity; empty if no peer is available. */

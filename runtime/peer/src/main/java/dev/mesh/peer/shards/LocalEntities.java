@@ -10,7 +10,9 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.sharding.ShardRegion;
 
 /**
  * The entities and stand-ins of one type that run at this peer. Used by the {@link ShardKeeper}'s
@@ -18,6 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  */
 final class LocalEntities<M> {
   private final ActorContext<ShardKeeper.Command> context;
+  private final ActorRef<ShardRegion.StartEntityAck> acknowledgements;
   private final Entities<M> entities;
   private final EntityType<M> type;
   private final Map<Integer, ActorRef<M>> sharded = new HashMap<>();
@@ -26,6 +29,8 @@ final class LocalEntities<M> {
 
   LocalEntities(ActorContext<ShardKeeper.Command> context, Entities<M> entities) {
     this.context = context;
+    this.acknowledgements =
+        context.messageAdapter(ShardRegion.StartEntityAck.class, ack -> ShardKeeper.Signal.WOKEN);
     this.entities = entities;
     this.type = entities.type();
   }
@@ -83,7 +88,7 @@ final class LocalEntities<M> {
         stopStandIn(number);
         if (isMissing) {
           isComplete = false;
-          region.orElseThrow().wake(number);
+          region.orElseThrow().wake(number, Adapter.toClassic(acknowledgements));
         }
       }
     }

@@ -83,10 +83,8 @@ final class Region<M> {
   }
 
   /** Starts an entity, and has its shard allocated first if need be. */
-  void wake(int number) {
-    actor.tell(
-        new ShardRegion.StartEntity(Integer.toString(number)),
-        Adapter.toClassic(system.ignoreRef()));
+  void wake(int number, ActorRef replyTo) {
+    actor.tell(new ShardRegion.StartEntity(Integer.toString(number)), replyTo);
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.state.PeerUpdate;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -71,6 +72,8 @@ final class ShardKeeper extends AbstractBehavior<ShardKeeper.Command> {
   enum Signal implements Command {
     CHANGED,
     REVIEW,
+    /** A shard has confirmed a start. The keeper waits for {@link Started} instead. */
+    WOKEN,
     RETIRE
   }
 
@@ -78,13 +81,13 @@ final class ShardKeeper extends AbstractBehavior<ShardKeeper.Command> {
   private final StashBuffer<Command> early;
   private final PeerContext peer;
   private final HostFinder finder;
-  private final Consumer<Optional<String>> onObstacle;
+  private final Consumer<Optional<Finding>> onObstacle;
   private final Map<String, LocalEntities<?>> types = new HashMap<>();
   private volatile Hosts hosts; // the coordinators read it, too
   private boolean isStarted;
   private boolean isReviewNear;
 
-  static Behavior<Command> create(PeerContext peer, Consumer<Optional<String>> onObstacle) {
+  static Behavior<Command> create(PeerContext peer, Consumer<Optional<Finding>> onObstacle) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
@@ -99,7 +102,7 @@ final class ShardKeeper extends AbstractBehavior<ShardKeeper.Command> {
       TimerScheduler<Command> timers,
       StashBuffer<Command> early,
       PeerContext peer,
-      Consumer<Optional<String>> onObstacle) {
+      Consumer<Optional<Finding>> onObstacle) {
     super(context);
     this.timers = timers;
     this.early = early;
@@ -132,6 +135,7 @@ final class ShardKeeper extends AbstractBehavior<ShardKeeper.Command> {
         .onMessage(Stopped.class, this::onStopped)
         .onMessageEquals(Signal.CHANGED, this::reviewSoon)
         .onMessageEquals(Signal.REVIEW, this::onReview)
+        .onMessageEquals(Signal.WOKEN, () -> this)
         .onMessageEquals(Signal.RETIRE, this::onRetire)
         .build();
   }

@@ -3,7 +3,13 @@ package dev.mesh.peer.shards;
 import dev.mesh.groups.ReplicaManager;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.protocols.PeerContext;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -24,8 +30,9 @@ import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
  * Sharding. So two instances of an entity may run at once, and an entity must fence its writes.
  */
 public final class Shards {
+  private final List<Entities<?>> types = new CopyOnWriteArrayList<>();
   private volatile ActorRef<ShardKeeper.Command> keeper; // set before the peer's services start
-  private volatile Optional<String> obstacle = Optional.empty();
+  private volatile Optional<Finding> obstacle = Optional.empty();
 
   /**
    * Starts the actors below the peer's guardian. Cluster Sharding starts once the peer is ready.
@@ -53,12 +60,18 @@ public final class Shards {
    */
   public <M> Entities<M> keepAlive(EntityType<M> type) {
     Entities<M> entities = new Entities<>(type, keeper::tell);
+    types.add(entities);
     keeper.tell(new ShardKeeper.Add(entities));
     return entities;
   }
 
+  /** Returns the numbers of the entities that run at this peer, by the name of their type. */
+  public Map<String, Set<Integer>> hosted() {
+    return types.stream().collect(Collectors.toMap(it -> it.type().name(), Entities::hosted));
+  }
+
   /** Returns why shards cannot move now, and what to do about it; empty if they can. */
-  public Optional<String> obstacle() {
+  public Optional<Finding> obstacle() {
     return obstacle;
   }
 

@@ -159,6 +159,6 @@ class ApplicationClusterTest {
   }
 
   private static Optional<String> obstacle(ActorSystem<?> system) {
-    return Peer.get(system).shards().obstacle();
+    return Peer.get(system).shards().obstacle().map(it -> it.what() + it.remedy());
   }
 }
