@@ -19,6 +19,7 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,20 +31,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.StreamSupport;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.typed.Cluster;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Embeds the mesh in three actor systems, and cuts and restores the links of one of them. */
+@Tag("long")
 class MeshFormsIT {
   private static final List<String> ROLES = List.of("a", "b", "c");
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(9);
 
   @Test
   void theMajorityKeepsWorkingAndTheMinorityRejoins(@TempDir Path folder) {
-    MultiNodeRun.run(Peer.class, ROLES, folder, RUN_TIMEOUT);
+    MultiNodeRun.run(MeshFormsIT.class, Peer.class, ROLES, folder, RUN_TIMEOUT);
   }
 
   /** One of the three peers. Peer "c" is cut off. */
@@ -118,7 +118,8 @@ class MeshFormsIT {
       barrier("parted");
       if (is("a")) {
         heal("c");
-        awaitDisconnection("c", disconnected);
+        awaitDisconnection("c");
+        Files.createFile(disconnected);
       }
       // No barrier here: "c" disconnects from the test conductor for a moment.
       if (is("c")) {
@@ -224,13 +225,6 @@ class MeshFormsIT {
 
     private void awaitMode(PeerMode mode) {
       await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(mode, mesh.mode()));
-    }
-
-    private long members() {
-      return StreamSupport.stream(
-              Cluster.get(typedSystem()).state().getMembers().spliterator(), false)
-          .filter(member -> member.status().equals(MemberStatus.up()))
-          .count();
     }
 
     private static <T> T get(CompletionStage<T> stage) throws Exception {

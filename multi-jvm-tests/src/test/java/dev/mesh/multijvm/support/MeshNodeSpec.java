@@ -1,7 +1,6 @@
 package dev.mesh.multijvm.support;
 
 import com.typesafe.config.Config;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,10 +9,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.japi.Util;
 import org.apache.pekko.remote.testconductor.RoleName;
 import org.apache.pekko.remote.testkit.MultiNodeConfig;
@@ -93,8 +95,8 @@ public abstract class MeshNodeSpec extends MultiNodeSpec {
    * application whose system was removed from the cluster. No other role may wait at a barrier
    * meanwhile.
    *
-   * @param disconnected a file that the first role creates by {@link #awaitDisconnection}; the test
-   *     conductor refuses the new system while it is connected to the old one
+   * @param disconnected a file that the first role creates after {@link #awaitDisconnection}; the
+   *     test conductor refuses the new system while it is connected to the old one
    */
   protected final void replaceSystem(Path disconnected) {
     typed.terminate();
@@ -103,23 +105,38 @@ public abstract class MeshNodeSpec extends MultiNodeSpec {
     typed = Adapter.toTyped(startNewSystem());
   }
 
-  /**
-   * Waits until {@code role} has disconnected from the test conductor, and creates a file then.
-   * Only the first role may call this.
-   */
-  protected final void awaitDisconnection(String role, Path disconnected) throws IOException {
-    Awaitility.await()
-        .atMost(STEP_TIMEOUT)
-        .until(() -> !await(testConductor().getNodes()).exists(node -> node.name().equals(role)));
-    Files.createFile(disconnected);
+  /** Waits until {@code role} has left the test conductor. Only the first role may call this. */
+  protected final void awaitDisconnection(String role) {
+    Awaitility.await().atMost(STEP_TIMEOUT).until(() -> !isConnected(role));
   }
 
-  protected final boolean is(String role) {
+  /** Waits until {@code role} has joined the test conductor. Only the first role may call this. */
+  protected final void awaitConnection(String role) {
+    Awaitility.await().atMost(STEP_TIMEOUT).until(() -> isConnected(role));
+  }
+
+  private boolean isConnected(String role) {
+    return await(testConductor().getNodes()).exists(node -> node.name().equals(role));
+  }
+
+  /** Ends the actor system of {@code role} abruptly. Only the first role may call this. */
+  public final void abort(String role) {
+    await(testConductor().shutdown(new RoleName(role), true));
+  }
+
+  /** Returns the number of cluster members that are up. */
+  public final long members() {
+    return StreamSupport.stream(Cluster.get(typed).state().getMembers().spliterator(), false)
+        .filter(member -> member.status().equals(MemberStatus.up()))
+        .count();
+  }
+
+  public final boolean is(String role) {
     return myself().name().equals(role);
   }
 
   /** Waits until all roles have reached this barrier. */
-  protected final void barrier(String name) {
+  public final void barrier(String name) {
     LOG.info("{} has reached barrier '{}'", myself().name(), name);
     enterBarrier(DurationConverters.toScala(BARRIER_TIMEOUT), Util.immutableSeq(List.of(name)));
   }
@@ -129,14 +146,14 @@ public abstract class MeshNodeSpec extends MultiNodeSpec {
   }
 
   /** Cuts all links of {@code role} in both directions. Only the first role may call this. */
-  protected final void isolate(String role) {
+  public final void isolate(String role) {
     for (RoleName other : othersThan(role)) {
       await(testConductor().blackhole(new RoleName(role), other, BOTH));
     }
   }
 
   /** Restores all links of {@code role}. Only the first role may call this. */
-  protected final void heal(String role) {
+  public final void heal(String role) {
     for (RoleName other : othersThan(role)) {
       await(testConductor().passThrough(new RoleName(role), other, BOTH));
     }

@@ -25,11 +25,13 @@ public final class MultiNodeRun {
   /**
    * Runs {@code main} once for each role, and returns when all have succeeded.
    *
-   * @param main a nested class of the test, with a main method
+   * @param test the test, which names the folder of the logs
+   * @param main a class with a main method
    * @param folder contains a folder for each role, which is the only argument of its main method
    * @throws AssertionError with the ends of the logs, if a role fails or does not end in time
    */
-  public static void run(Class<?> main, List<String> roles, Path folder, Duration timeout) {
+  public static void run(
+      Class<?> test, Class<?> main, List<String> roles, Path folder, Duration timeout) {
     int controllerPort = Ports.free();
     List<Integer> ports = roles.stream().map(role -> Ports.free()).toList();
     List<ChildJvm> nodes = new ArrayList<>();
@@ -39,7 +41,7 @@ public final class MultiNodeRun {
         nodes.add(
             ChildJvm.start(
                 role,
-                PeerLogs.of(main.getEnclosingClass().getSimpleName(), role),
+                PeerLogs.of(test.getSimpleName(), role),
                 List.of(),
                 ChildJvm.testClassPath(),
                 options(index, controllerPort, ports),
