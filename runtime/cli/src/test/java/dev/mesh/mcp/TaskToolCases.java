@@ -1,0 +1,143 @@
+package dev.mesh.mcp;
+
+import static dev.mesh.node.TestNode.assertHas;
+import static dev.mesh.node.TestNode.json;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.task.Task;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The tools that submit, list, claim and end tasks. {@link McpTest} runs these tests. */
+abstract class TaskToolCases extends McpFixture {
+  @Test
+  void aTaskIsReadyOnceItsDependenciesHaveCompleted() {
+    ann.call("task_submit", "id: design, kind: house, payload: draw it");
+    ann.call("task_submit", "id: build, kind: house, after: [design]");
+    ann.call("task_submit", "id: permit, kind: house, priority: 9");
+    assertEquals(
+        List.of("permit", "design"),
+        bob.call("task_ready", "kinds: [house]").findValuesAsText("id"));
+    assertHas("waits for task 'design'", bob.call("task_claim", "id: build"));
+
+    JsonNode task = bob.call("task_claim", "id: design").path("task");
+    assertEquals("draw it", task.path("payload").asText());
+    assertHas("'bob' has the task", ann.call("task_claim", "id: design"));
+    assertEquals(
+        List.of("design"), bob.call("task_ready", "").path("yours").findValuesAsText("id"));
+    bob.call("task_complete", "id: design, result: drawn, token: " + task.path("token"));
+
+    assertEquals("drawn", ann.call("task_status", "id: design").path("result").asText());
+    assertEquals(
+        List.of("permit", "build"),
+        bob.call("task_ready", "kinds: [house]").findValuesAsText("id"));
+  }
+
+  @Test
+  void listsTheTasksThatClaimsTakeInTheirOrder() {
+    ann.call("task_submit", "id: z-older, kind: paint");
+    ann.call("task_submit", "id: a-newer, kind: paint");
+    ann.call("task_submit", "id: high-wall, kind: paint, capabilities: [ladder], priority: 9");
+
+    assertEquals(
+        List.of("z-older", "a-newer"),
+        bob.call("task_ready", "kinds: [paint]").findValuesAsText("id"));
+    String withLadder = "kinds: [paint], capabilities: [ladder]";
+    List<String> listed = bob.call("task_ready", withLadder).findValuesAsText("id");
+    assertEquals(List.of("high-wall", "z-older", "a-newer"), listed);
+    listed.forEach(
+        id -> assertEquals(id, bob.call("task_claim", withLadder).at("/task/id").asText()));
+  }
+
+  @Test
+  void aBacklogOfAnotherKindHidesNoTask() {
+    IntStream.range(0, 51)
+        .mapToObj(
+            i ->
+                node.mesh()
+                    .tasks()
+                    .enqueue(Task.of("mail").id("mail-" + i).priority(50))
+                    .toCompletableFuture())
+        .toList()
+        .forEach(CompletableFuture::join);
+    ann.call("task_submit", "id: hidden");
+
+    JsonNode own = bob.call("task_ready", "");
+    assertTrue(own.findValuesAsText("id").contains("hidden"), own::toString);
+    assertEquals(Set.of("agent"), Set.copyOf(own.findValuesAsText("kind")));
+    assertHas("mail", bob.call("task_ready", "kinds: [unused]").path("note"));
+    JsonNode backlog = bob.call("task_ready", "kinds: [mail]");
+    assertEquals(50, backlog.path("ready").size());
+    assertTrue(backlog.path("more").asBoolean());
+    ann.call("task_cancel", "id: mail-0");
+    assertFalse(bob.call("task_ready", "kinds: [mail]").get("more").asBoolean());
+  }
+
+  @Test
+  void anAgentReportsProgressUntilItsTaskIsCancelled() {
+    ann.call("task_submit", "id: long");
+    String report =
+        "id: long, progress: half done, token: "
+            + bob.call("task_claim", "id: long").at("/task/token");
+    bob.call("task_progress", report);
+    assertEquals("half done", ann.call("task_status", "id: long").path("progress").asText());
+
+    assertEquals("cancelled", ann.call("task_cancel", "id: long").path("status").asText());
+    assertHas("the task is cancelled", bob.refusal("task_progress", report));
+  }
+
+  @Test
+  void aSilentAgentLosesItsTask() {
+    TestAgent silent = agent("silent&lease=2s");
+    ann.call("task_submit", "id: dropped");
+    JsonNode claim =
+        await()
+            .atMost(TIMEOUT)
+            .until(
+                () ->
+                    silent.result("task_claim", json("id: dropped")).at("/structuredContent/task"),
+                JsonNode::isObject);
+
+    awaitClaim(bob, "dropped");
+    assertHas(
+        "drop your work",
+        silent.refusal(
+            "task_complete", "id: dropped, result: late, token: " + claim.path("token")));
+  }
+
+  @Test
+  void aClientWithTheTasksExtensionPollsAHandle() {
+    TestAgent polling = new TestAgent(client, "", true);
+    JsonNode handle = polling.result("task_submit", json("id: slow, wait: 1ms"));
+    assertEquals(
+        List.of("task", "slow", "working"),
+        Stream.of("resultType", "taskId", "status").map(it -> handle.path(it).asText()).toList());
+
+    bob.call(
+        "task_complete",
+        "id: slow, result: done, token: " + bob.call("task_claim", "id: slow").at("/task/token"));
+    assertEquals(
+        "done",
+        polling
+            .request("tasks/get", json("taskId: slow"))
+            .at("/result/result/structuredContent/result")
+            .asText());
+
+    polling.call("task_submit", "id: unwanted");
+    polling.request("tasks/cancel", json("taskId: unwanted"));
+    assertEquals(
+        "cancelled",
+        polling.request("tasks/get", json("taskId: unwanted")).at("/result/status").asText());
+    assertEquals(
+        -32602, polling.request("tasks/get", json("taskId: unknown")).at("/error/code").asInt());
+    assertEquals(-32021, bob.request("tasks/get", json("taskId: slow")).at("/error/code").asInt());
+  }
+}
