@@ -49,7 +49,7 @@ public record Relations(
     if (traceparent.isPresent() && !Task.isTraceparent(traceparent.get())) {
       throw new InvalidTaskException(
           "the traceparent '%s' is not in the form of W3C Trace Context; write 00-TRACE-SPAN-FLAGS with 32, 16 and 2 hexadecimal digits"
-              .formatted(Task.brief(traceparent.get())));
+              .formatted(TaskChecks.brief(traceparent.get())));
     }
     tracestate.ifPresent(state -> checkTracestate(state, traceparent.isPresent()));
   }
@@ -69,11 +69,11 @@ public record Relations(
     if (!hasParent) {
       throw new InvalidTaskException(
           "the tracestate '%s' has no traceparent; give both or neither"
-              .formatted(Task.brief(state)));
+              .formatted(TaskChecks.brief(state)));
     } else if (!Trace.fitState(state).equals(state)) {
       throw new InvalidTaskException(
           "the tracestate '%s' is not in the form of W3C Trace Context; write key=value,key=value with up to %d characters"
-              .formatted(Task.brief(state), Trace.MAX_STATE_CHARS));
+              .formatted(TaskChecks.brief(state), Trace.MAX_STATE_CHARS));
     }
   }
 
@@ -83,7 +83,7 @@ public record Relations(
         || url.getHost() == null) {
       throw new InvalidTaskException(
           "'%s' is no URL to call; write it like https://example.org/ended"
-              .formatted(Task.brief(url.toString())));
+              .formatted(TaskChecks.brief(url.toString())));
     }
   }
 

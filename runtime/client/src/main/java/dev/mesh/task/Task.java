@@ -2,8 +2,6 @@ package dev.mesh.task;
 
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.Names;
-import dev.mesh.protocols.placement.WantedCapability;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,17 +47,8 @@ public record Task(
   public static final int MAX_RETRIES = 100;
   public static final int MAX_PRIORITY = 100;
 
-  /**
-   * The latest time that a {@link Timing} allows. Its milliseconds fit into a long, unlike those of
-   * {@link Instant#MAX}.
-   */
-  private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
-
   /** The id suffix of a notification task, which calls the {@code notifyUrl} of another task. */
   public static final String NOTIFY_SUFFIX = ":notify";
-
-  private static final int MAX_ID_LENGTH = 200;
-  private static final int MAX_NAME_LENGTH = 100;
 
   /** How the mesh chooses the peer that runs a task. */
   public enum Placement {
@@ -102,16 +91,8 @@ public record Task(
      *     avoided peers
      */
     public PeerChoice {
-      capabilities = List.copyOf(capabilities);
-      if (capabilities.size() > MAX_CAPABILITIES) {
-        throw new InvalidTaskException(
-            "%d capabilities are too many; a task may ask for up to %d"
-                .formatted(capabilities.size(), MAX_CAPABILITIES));
-      }
-      capabilities.forEach(Task::checkCapability);
-      avoided = List.copyOf(avoided);
-      checkRange("the number of avoided peers", avoided.size(), 0, MAX_AVOIDED);
-      avoided.forEach(id -> checkName("peer", id));
+      capabilities = TaskChecks.checkCapabilities(List.copyOf(capabilities));
+      avoided = TaskChecks.checkAvoided(List.copyOf(avoided));
     }
   }
 
@@ -131,16 +112,8 @@ public record Task(
      * @throws InvalidTaskException if a time is before 1970 or after 9999
      */
     public Timing {
-      check("notBefore", notBefore);
-      check("deadline", deadline);
-    }
-
-    private static void check(String name, Optional<Instant> time) {
-      if (time.filter(it -> it.isAfter(LATEST) || it.isBefore(Instant.EPOCH)).isPresent()) {
-        throw new InvalidTaskException(
-            "%s %s is not in the years 1970 to 9999; leave it out if there is no such limit"
-                .formatted(name, time.get()));
-      }
+      TaskChecks.checkTime("notBefore", notBefore);
+      TaskChecks.checkTime("deadline", deadline);
     }
   }
 
@@ -154,9 +127,6 @@ public record Task(
    *     tasks run at the same time
    */
   public record Limit(String key, int max, Optional<Duration> per) {
-    private static final Duration SHORTEST = Duration.ofMillis(100);
-    private static final Duration LONGEST = Duration.ofDays(1);
-
     /**
      * Validates all components.
      *
@@ -164,12 +134,7 @@ public record Task(
      *     bounds
      */
     public Limit {
-      checkName("limit", key);
-      checkRange("the limit '" + key + "' of", max, 1, Integer.MAX_VALUE);
-      if (per.filter(it -> it.compareTo(SHORTEST) < 0 || it.compareTo(LONGEST) > 0).isPresent()) {
-        throw new InvalidTaskException(
-            "the limit '%s' is for %s; choose 100 ms to one day".formatted(key, per.get()));
-      }
+      TaskChecks.checkLimit(key, max, per);
     }
   }
 
@@ -181,12 +146,9 @@ public record Task(
   public Task {
     checkId(id);
     checkKind(kind);
-    checkRange("priority", priority, -MAX_PRIORITY, MAX_PRIORITY);
-    checkRange("retries", retries, 0, MAX_RETRIES);
-    if (relations.notifyUrl().isPresent()) {
-      checkId(id + NOTIFY_SUFFIX);
-    }
-    peer.agreement().ifPresent(it -> checkId(id + Agreement.LONGEST_RUN_SUFFIX));
+    TaskChecks.checkRange("priority", priority, -MAX_PRIORITY, MAX_PRIORITY);
+    TaskChecks.checkRange("retries", retries, 0, MAX_RETRIES);
+    TaskChecks.checkDerivedIds(id, peer, relations);
   }
 
   /**
@@ -423,88 +385,31 @@ public record Task(
     return this;
   }
 
-  /**
-   * Returns {@code id} if it is valid for a task.
-   *
-   * @throws InvalidTaskException if it is not
-   */
+  /** Returns {@code id} if it is valid for a task, or throws {@link InvalidTaskException}. */
   public static String checkId(String id) {
-    if (!Names.isValid(id, MAX_ID_LENGTH, "._:-")) {
-      throw new InvalidTaskException(
-          "task id '%s' is not 1 to 200 letters, digits, '.', '_', ':' or '-'; leave it out to get one"
-              .formatted(brief(id)));
-    }
-    return id;
+    return TaskChecks.checkId(id);
   }
 
-  /**
-   * Returns {@code kind} if it is a valid name.
-   *
-   * @throws InvalidTaskException if it is not
-   */
+  /** Returns {@code kind} if it is a valid name, or throws {@link InvalidTaskException}. */
   public static String checkKind(String kind) {
-    return checkName("kind", kind);
+    return TaskChecks.checkName("kind", kind);
   }
 
-  /**
-   * Returns {@code name} if it is valid for a group.
-   *
-   * @throws InvalidTaskException if it is not
-   */
+  /** Returns {@code name} if it is valid for a group, or throws {@link InvalidTaskException}. */
   public static String checkGroup(String name) {
-    return checkName("group", name);
+    return TaskChecks.checkName("group", name);
   }
 
   /**
-   * Returns {@code name} if it is valid for a step, a signal or a version of a handler.
-   *
-   * @throws InvalidTaskException if it is not
+   * Returns {@code name} if it is valid for a step, a signal or a version of a handler, or throws
+   * {@link InvalidTaskException}.
    */
   public static String checkStep(String name) {
-    return checkName("step or signal", name);
+    return TaskChecks.checkName("step or signal", name);
   }
 
-  /**
-   * Returns {@code name} if it is valid for a schedule.
-   *
-   * @throws InvalidTaskException if it is not
-   */
+  /** Returns {@code name} if it is valid for a schedule, or throws {@link InvalidTaskException}. */
   public static String checkSchedule(String name) {
-    return checkName("schedule", name);
-  }
-
-  /**
-   * Returns {@code name} if it is valid for a program that claims tasks.
-   *
-   * @throws InvalidTaskException if it is not
-   */
-  static String checkWorker(String name) {
-    return checkName("worker", name);
-  }
-
-  private static void checkCapability(String text) {
-    if (WantedCapability.parse(text).isEmpty()) {
-      throw new InvalidTaskException(
-          "capability '%s' is not NAME[:required|:preferred][:WEIGHT]; use 1 to 100 letters, digits, '.', '_' or '-' for the name, and 1 to 100 for the weight"
-              .formatted(brief(text)));
-    }
-  }
-
-  private static String checkName(String what, String name) {
-    if (!Names.isValid(name, MAX_NAME_LENGTH, "._-")) {
-      throw new InvalidTaskException(
-          "%s '%s' is not 1 to 100 letters, digits, '.', '_' or '-'".formatted(what, brief(name)));
-    }
-    return name;
-  }
-
-  private static void checkRange(String name, int value, int low, int high) {
-    if (value < low || value > high) {
-      throw new InvalidTaskException("%s %d is not in %d to %d".formatted(name, value, low, high));
-    }
-  }
-
-  static String brief(String text) {
-    return text.length() <= 60 ? text : text.substring(0, 60) + "...";
+    return TaskChecks.checkName("schedule", name);
   }
 }

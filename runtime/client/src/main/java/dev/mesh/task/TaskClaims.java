@@ -120,7 +120,7 @@ public interface TaskClaims {
      *     bounds
      */
     public Claim {
-      Task.checkWorker(worker);
+      TaskChecks.checkName("worker", worker);
       kinds = Set.copyOf(kinds);
       kinds.forEach(Task::checkKind);
       capabilities = Set.copyOf(capabilities);

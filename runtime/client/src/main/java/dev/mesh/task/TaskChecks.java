@@ -1,0 +1,105 @@
+package dev.mesh.task;
+
+import dev.mesh.protocols.Names;
+import dev.mesh.protocols.placement.WantedCapability;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks the parts of a {@link Task}. Each check throws an {@link InvalidTaskException} that gives
+ * the value and its bounds.
+ */
+final class TaskChecks {
+  private static final int MAX_ID_LENGTH = 200;
+  private static final int MAX_NAME_LENGTH = 100;
+  private static final Duration SHORTEST_PERIOD = Duration.ofMillis(100);
+  private static final Duration LONGEST_PERIOD = Duration.ofDays(1);
+
+  /**
+   * The latest time of a task. Its milliseconds fit into a long, unlike those of {@link
+   * Instant#MAX}.
+   */
+  private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
+
+  private TaskChecks() {}
+
+  static String checkId(String id) {
+    if (!Names.isValid(id, MAX_ID_LENGTH, "._:-")) {
+      throw new InvalidTaskException(
+          "task id '%s' is not 1 to 200 letters, digits, '.', '_', ':' or '-'; leave it out to get one"
+              .formatted(brief(id)));
+    }
+    return id;
+  }
+
+  static String checkName(String what, String name) {
+    if (!Names.isValid(name, MAX_NAME_LENGTH, "._-")) {
+      throw new InvalidTaskException(
+          "%s '%s' is not 1 to 100 letters, digits, '.', '_' or '-'".formatted(what, brief(name)));
+    }
+    return name;
+  }
+
+  static void checkRange(String name, int value, int low, int high) {
+    if (value < low || value > high) {
+      throw new InvalidTaskException("%s %d is not in %d to %d".formatted(name, value, low, high));
+    }
+  }
+
+  static List<String> checkCapabilities(List<String> capabilities) {
+    if (capabilities.size() > Task.MAX_CAPABILITIES) {
+      throw new InvalidTaskException(
+          "%d capabilities are too many; a task may ask for up to %d"
+              .formatted(capabilities.size(), Task.MAX_CAPABILITIES));
+    }
+    capabilities.forEach(TaskChecks::checkCapability);
+    return capabilities;
+  }
+
+  private static void checkCapability(String text) {
+    if (WantedCapability.parse(text).isEmpty()) {
+      throw new InvalidTaskException(
+          "capability '%s' is not NAME[:required|:preferred][:WEIGHT]; use 1 to 100 letters, digits, '.', '_' or '-' for the name, and 1 to 100 for the weight"
+              .formatted(brief(text)));
+    }
+  }
+
+  static List<String> checkAvoided(List<String> peers) {
+    checkRange("the number of avoided peers", peers.size(), 0, Task.MAX_AVOIDED);
+    peers.forEach(id -> checkName("peer", id));
+    return peers;
+  }
+
+  static void checkTime(String name, Optional<Instant> time) {
+    if (time.filter(it -> it.isAfter(LATEST) || it.isBefore(Instant.EPOCH)).isPresent()) {
+      throw new InvalidTaskException(
+          "%s %s is not in the years 1970 to 9999; leave it out if there is no such limit"
+              .formatted(name, time.get()));
+    }
+  }
+
+  static void checkLimit(String key, int max, Optional<Duration> per) {
+    checkName("limit", key);
+    checkRange("the limit '" + key + "' of", max, 1, Integer.MAX_VALUE);
+    if (per.filter(it -> it.compareTo(SHORTEST_PERIOD) < 0 || it.compareTo(LONGEST_PERIOD) > 0)
+        .isPresent()) {
+      throw new InvalidTaskException(
+          "the limit '%s' is for %s; choose 100 ms to one day".formatted(key, per.get()));
+    }
+  }
+
+  /** Checks that the ids of a task's notification and of its runs for an agreement are valid. */
+  static void checkDerivedIds(String id, Task.PeerChoice peer, Relations relations) {
+    if (relations.notifyUrl().isPresent()) {
+      checkId(id + Task.NOTIFY_SUFFIX);
+    }
+    peer.agreement().ifPresent(it -> checkId(id + Agreement.LONGEST_RUN_SUFFIX));
+  }
+
+  /** Returns the beginning of a text, for error messages. */
+  static String brief(String text) {
+    return text.length() <= 60 ? text : text.substring(0, 60) + "...";
+  }
+}
