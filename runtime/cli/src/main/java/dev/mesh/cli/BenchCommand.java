@@ -1,6 +1,5 @@
 package dev.mesh.cli;
 
-import dev.mesh.cli.bench.BenchGossipCommand;
 import dev.mesh.cli.bench.BenchJournalCommand;
 import dev.mesh.cli.bench.BenchLocksCommand;
 import dev.mesh.cli.bench.BenchMemoryCommand;
@@ -8,6 +7,7 @@ import dev.mesh.cli.bench.BenchPbftCommand;
 import dev.mesh.cli.bench.BenchRaftCommand;
 import dev.mesh.cli.bench.BenchRestartCommand;
 import dev.mesh.cli.bench.BenchTasksCommand;
+import dev.mesh.cli.bench.gossip.BenchGossipCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;

@@ -6,7 +6,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** A mixin that refuses {@code --http} and names the benchmarks that have this option. */
-final class NoHttpOption {
+public final class NoHttpOption {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 

@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.gossip;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.simulation.OverlayFigures;

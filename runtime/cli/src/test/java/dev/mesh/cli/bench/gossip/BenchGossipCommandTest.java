@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.gossip;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
