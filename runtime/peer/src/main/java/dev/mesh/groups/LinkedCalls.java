@@ -2,6 +2,7 @@ package dev.mesh.groups;
 
 import dev.mesh.groups.calls.CallFrame;
 import dev.mesh.groups.calls.GroupCall;
+import dev.mesh.groups.calls.ReplyRoutes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
@@ -49,8 +50,8 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
 
   private final Streams streams;
   private final ReplicaProxy replicas;
-  private final long number = ThreadLocalRandom.current().nextLong();
-  private final Map<GroupId, ActorRef<GroupCall.Reply>> routers = new HashMap<>();
+  private final ReplyRoutes<ActorRef<GroupCall.Reply>> routes =
+      new ReplyRoutes<>(ThreadLocalRandom.current().nextLong());
   private final Map<PeerId, Caller> callers = new HashMap<>();
 
   static Behavior<Command> create(Streams streams, ReplicaProxy replicas) {
@@ -73,18 +74,14 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
 
   private Behavior<Command> onSend(Send send) {
     GroupId group = send.call().group();
-    Optional<CallFrame.Content> content = Optional.empty();
+    Optional<CallFrame> frame = Optional.empty();
     if (send.call() instanceof GroupCall.Propose it) {
-      routers.put(group, it.replyTo());
-      content = Optional.of(new CallFrame.Commands(it.commands()));
+      frame =
+          Optional.of(routes.frameOf(group, new CallFrame.Commands(it.commands()), it.replyTo()));
     } else if (send.call() instanceof GroupCall.Read it) {
-      routers.put(group, it.replyTo());
-      content = Optional.of(new CallFrame.Reads(it.ids()));
+      frame = Optional.of(routes.frameOf(group, new CallFrame.Reads(it.ids()), it.replyTo()));
     }
-    if (content.isEmpty()
-        || !streams
-            .offer()
-            .test(send.to(), new CallFrame(group, number, content.get()).toBytes())) {
+    if (frame.isEmpty() || !streams.offer().test(send.to(), frame.get().toBytes())) {
       send.remote().tell(send.call());
     }
     return this;
@@ -96,8 +93,8 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
       replicas.pass(new GroupCall.Propose(frame.group(), it.commands(), replyTo(received)));
     } else if (frame.content() instanceof CallFrame.Reads it) {
       replicas.pass(new GroupCall.Read(frame.group(), it.ids(), replyTo(received)));
-    } else if (frame.caller() == number && routers.containsKey(frame.group())) {
-      routers.get(frame.group()).tell(((CallFrame.Replied) frame.content()).reply());
+    } else if (frame.content() instanceof CallFrame.Replied it) {
+      routes.routerOf(frame).ifPresent(router -> router.tell(it.reply()));
     }
     return this;
   }
