@@ -74,6 +74,17 @@ public interface Memory {
   }
 
   /**
+   * Replaces the value of a key that exists, whatever its version is. Returns the new version;
+   * empty if the key does not exist. Fails with {@link MemoryException.Code#TOO_MUCH} if others
+   * change the key during each of 20 attempts.
+   *
+   * @param options the lifetime of the value; must expect no version
+   */
+  default CompletionStage<Optional<Long>> replace(String key, byte[] value, WriteOptions options) {
+    return new Replacement(this, key, value.clone(), options).run();
+  }
+
+  /**
    * Makes all writes of a transaction at once, and returns the version of each new value by its
    * key. If a comparison does not hold, nothing changes, and the stage fails with {@link
    * MismatchException}. The size limit for all keys and values together is about the same as the

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.awaitility.Awaitility;
@@ -49,6 +50,21 @@ class MemoryTest {
   @AfterAll
   static void stop() {
     application.close();
+  }
+
+  @Test
+  void replacesOnlyAKeyThatExistsAlsoWhileOthersChangeIt() {
+    Memory memory = mesh.memory("replaced");
+    byte[] value = {1};
+    assertEquals(Optional.empty(), join(memory.replace("k", value, WriteOptions.ALWAYS)));
+    long first = join(memory.put("k", value));
+    List<CompletionStage<Optional<Long>>> racing =
+        Stream.generate(() -> memory.replace("k", value, WriteOptions.ALWAYS)).limit(5).toList();
+    assertEquals(5, racing.stream().map(it -> join(it).orElseThrow()).distinct().count());
+    assertEquals(
+        MemoryException.Code.INVALID,
+        refused(MemoryException.class, memory.replace("k", value, WriteOptions.ifVersion(first)))
+            .code());
   }
 
   private static <T> T join(CompletionStage<T> stage) {

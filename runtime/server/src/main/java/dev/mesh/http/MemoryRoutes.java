@@ -39,9 +39,6 @@ final class MemoryRoutes {
   private static final String KEY = NAMESPACE + "/{key...}";
   private static final long DEFAULT_LIMIT = 100;
 
-  /** How often a write with {@code If-Match: *} is tried while others change the key. */
-  private static final int MAX_ATTEMPTS = 20;
-
   private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
 
   private final MeshApi mesh;
@@ -170,41 +167,11 @@ final class MemoryRoutes {
     byte[] value = call.body().toArray();
     CompletionStage<Long> written =
         mustExist(call)
-            ? memory
-                .get(key, Consistency.LINEARIZABLE)
-                .thenCompose(
-                    found ->
-                        replace(
-                            memory,
-                            key,
-                            value,
-                            how,
-                            found.map(KeyValue::version).orElse(Memory.ABSENT),
-                            1))
+            ? memory.replace(key, value, how).thenApply(it -> it.orElseThrow(() -> absent(key)))
             : memory.write(key, value, how);
     return written.thenApply(
         version ->
             withEtag(JsonResponses.ok(JsonResponses.object().put("version", version)), version));
-  }
-
-  /** Replaces the value of a key that exists, whatever its version is. */
-  private static CompletionStage<Long> replace(
-      Memory memory, String key, byte[] value, WriteOptions how, long version, int attempt) {
-    if (version == Memory.ABSENT) {
-      throw absent(key);
-    } else if (attempt > MAX_ATTEMPTS) {
-      throw new Problem(
-          429,
-          "too-much",
-          "others keep changing the key '%s'; nothing was written; try again".formatted(key));
-    }
-    return memory
-        .write(key, value, new WriteOptions(OptionalLong.of(version), how.ttl(), how.session()))
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof MismatchException mismatch
-                    ? replace(memory, key, value, how, mismatch.current(), attempt + 1)
-                    : CompletableFuture.failedStage(failure));
   }
 
   private CompletionStage<Response> commit(Memory memory, Call call) {
