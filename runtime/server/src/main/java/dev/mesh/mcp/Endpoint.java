@@ -37,8 +37,9 @@ final class Endpoint {
 
   CompletionStage<Response> answer(Agent agent, Exchange http, String body) {
     try {
-      return JsonRpc.deserializeMessage(Sdk.JSON, body) instanceof JSONRPCRequest request
-          ? Sdk.toStage(answer(agent, http, request, Sdk.JSON.readValue(body, JsonNode.class)))
+      JsonNode message = Sdk.JSON.readValue(body, JsonNode.class);
+      return Sdk.messageOf(message, body) instanceof JSONRPCRequest request
+          ? Sdk.toStage(answer(agent, http, request, message))
           : CompletableFuture.completedStage(Response.empty(202));
     } catch (IOException e) {
       if (e instanceof StreamConstraintsException limit) {

@@ -1,6 +1,8 @@
 package dev.mesh.mcp;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ExactJson;
 import dev.mesh.http.body.JsonResponses;
@@ -12,6 +14,8 @@ import io.modelcontextprotocol.json.McpJsonMapper;
 import io.modelcontextprotocol.json.jackson2.JacksonMcpJsonMapper;
 import io.modelcontextprotocol.json.schema.JsonSchemaValidator;
 import io.modelcontextprotocol.json.schema.jackson2.DefaultJsonSchemaValidator;
+import io.modelcontextprotocol.modern.JsonRpc;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +27,8 @@ final class Sdk {
   static final String NAME = "mesh";
   static final String VERSION =
       Objects.requireNonNullElse(Sdk.class.getPackage().getImplementationVersion(), "unknown");
-  static final McpJsonMapper JSON = new JacksonMcpJsonMapper(ExactJson.newMapper());
+  private static final ObjectMapper MAPPER = ExactJson.newMapper();
+  static final McpJsonMapper JSON = new JacksonMcpJsonMapper(MAPPER);
   static final JsonSchemaValidator SCHEMAS = new DefaultJsonSchemaValidator();
 
   private static final String AGENT = "agent";
@@ -31,6 +36,21 @@ final class Sdk {
   private static final String THROWN = "mesh.thrown";
 
   private Sdk() {}
+
+  /**
+   * Converts a parsed body to the SDK's form. The SDK reads only text, so it gets {@code body} only
+   * if the message is no valid request: it then finds a notification, or says what is wrong.
+   */
+  static JsonRpc.JSONRPCMessage messageOf(JsonNode message, String body) throws IOException {
+    if (message.has("method") && message.has("id")) {
+      try {
+        return MAPPER.treeToValue(message, JsonRpc.JSONRPCRequest.class);
+      } catch (JsonProcessingException | IllegalArgumentException invalid) {
+        // reported below
+      }
+    }
+    return JsonRpc.deserializeMessage(JSON, body);
+  }
 
   /**
    * Returns what the SDK passes on to a tool.
