@@ -156,7 +156,7 @@ final class MemoryRoutes {
             call.parameter("session"));
     Optional<Long> delta = call.number("add", Long.MIN_VALUE, Long.MAX_VALUE);
     if (delta.isPresent()) {
-      if (!call.body().isEmpty() || !how.equals(WriteOptions.ALWAYS) || mustExist(call)) {
+      if (call.body().length > 0 || !how.equals(WriteOptions.ALWAYS) || mustExist(call)) {
         throw Problem.invalid(
             "'add' takes no body, 'ttl', 'session' or condition; put the counter with these first");
       }
@@ -164,7 +164,7 @@ final class MemoryRoutes {
           .add(key, delta.get())
           .thenApply(sum -> withEtag(JsonResponses.ok(MemoryJson.write(sum)), sum.version()));
     }
-    byte[] value = call.body().toArray();
+    byte[] value = call.body();
     CompletionStage<Long> written =
         mustExist(call)
             ? memory.replace(key, value, how).thenApply(it -> it.orElseThrow(() -> absent(key)))

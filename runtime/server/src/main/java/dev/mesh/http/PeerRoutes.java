@@ -58,7 +58,7 @@ final class PeerRoutes {
 
   /** Returns whether the body is {@code {"undo":true}}, which ends the draining. */
   private static boolean hasUndo(Call call) {
-    if (call.body().isEmpty()) {
+    if (call.body().length == 0) {
       return false;
     }
     JsonNode json = call.json();

@@ -58,7 +58,7 @@ final class TaskRoutes {
         Route.post("/v1/tasks/{id}/retry", call -> answer(tasks().retry(id(call)))),
         Route.post(
             "/v1/tasks/{id}/signals/{name}",
-            call -> answer(tasks().signal(id(call), call.path("name"), call.body().toArray()))));
+            call -> answer(tasks().signal(id(call), call.path("name"), call.body()))));
   }
 
   private static String id(Call call) {

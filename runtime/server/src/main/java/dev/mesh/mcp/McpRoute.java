@@ -46,7 +46,7 @@ public final class McpRoute {
 
   private CompletionStage<Response> answer(Call call) {
     Agent agent = Agent.of(call.caller(), call.parameters(), call.exchange().abandoned());
-    byte[] body = call.body().toArray();
+    byte[] body = call.body();
     call.reserveTrees(body, TREES);
     String message =
         Json.utf8(body)

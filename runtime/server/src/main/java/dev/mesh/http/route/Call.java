@@ -5,7 +5,6 @@ import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.wire.Exchange;
-import dev.mesh.protocols.Bytes;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,14 +16,16 @@ import java.util.Optional;
  *
  * @param names the parts of the path, by their names in the route's template
  * @param query all values of each query parameter
- * @param body the body; empty if the route reads the body itself
+ * @param body the body; empty if the route reads the body itself. It is shared, so nobody may
+ *     change it
  */
+@SuppressWarnings("ArrayRecordComponent") // a copy would double the memory of a large request
 public record Call(
     Exchange exchange,
     Caller caller,
     Map<String, String> names,
     Map<String, List<String>> query,
-    Bytes body) {
+    byte[] body) {
 
   /** Returns a part of the path. */
   public String path(String name) {
@@ -92,9 +93,8 @@ public record Call(
 
   /** Parses the body. The tree counts against the server's memory for requests. */
   public JsonNode json() {
-    byte[] json = body.toArray();
-    reserveTrees(json, 1);
-    return Json.readTree(json);
+    reserveTrees(body, 1);
+    return Json.readTree(body);
   }
 
   /** Reserves the memory for {@code copies} parsed forms of {@code json}, unless it is little. */

@@ -9,7 +9,6 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route.Trait;
 import dev.mesh.http.wire.Exchange;
-import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -116,7 +115,7 @@ public final class Router {
   private CompletionStage<Response> call(
       Entry entry, Target target, Exchange exchange, Caller caller) {
     check(entry.route(), target, caller);
-    return run(entry, target, exchange, caller, Bytes.EMPTY);
+    return run(entry, target, exchange, caller, new byte[0]);
   }
 
   private Optional<Entry> find(String method, Target target) {
@@ -143,9 +142,7 @@ public final class Router {
       return call(entry, target, exchange, caller);
     }
     check(entry.route(), target, caller);
-    return exchange
-        .readBody()
-        .thenCompose(body -> run(entry, target, exchange, caller, Bytes.wrap(body)));
+    return exchange.readBody().thenCompose(body -> run(entry, target, exchange, caller, body));
   }
 
   private static void check(Route route, Target target, Caller caller) {
@@ -156,7 +153,7 @@ public final class Router {
   }
 
   private static CompletionStage<Response> run(
-      Entry entry, Target target, Exchange exchange, Caller caller, Bytes body) {
+      Entry entry, Target target, Exchange exchange, Caller caller, byte[] body) {
     Call call = new Call(exchange, caller, entry.names(target.segments()), target.query(), body);
     return entry.route().handler().answer(call);
   }
