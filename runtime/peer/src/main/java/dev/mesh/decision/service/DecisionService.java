@@ -122,7 +122,7 @@ public final class DecisionService implements Decisions {
     }
     Instant deadline = proposal.deadline().orElse(now.plus(Proposal.DEFAULT_DURATION));
     Instant latest = now.plus(proposal.protocol().longestVote());
-    if (!deadline.isAfter(now) || deadline.isAfter(latest)) {
+    if (deadline.isBefore(now.plusMillis(1)) || deadline.isAfter(latest)) {
       throw DecisionException.invalid(
           "the deadline %s is out of bounds; give a time between now and %s"
               .formatted(deadline, latest));
