@@ -1,8 +1,13 @@
 package dev.mesh.persistence.replicated;
 
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -38,7 +43,14 @@ final class Claims implements Extension {
 
   private final Map<String, Claim> claims = new LinkedHashMap<>(16, 0.75f, true);
 
-  private Claims() {}
+  /** The last claim that is under way, by persistence id. */
+  private final Map<String, CompletionStage<?>> underWay = new HashMap<>();
+
+  private final Executor executor;
+
+  private Claims(Executor executor) {
+    this.executor = executor;
+  }
 
   static Claims get(ClassicActorSystemProvider system) {
     return ID.get(system);
@@ -46,6 +58,25 @@ final class Claims implements Extension {
 
   synchronized Optional<Claim> find(String persistenceId) {
     return Optional.ofNullable(claims.get(persistenceId));
+  }
+
+  /**
+   * Makes a claim after this actor system's earlier claims of the same persistence id have ended.
+   * Of two concurrent claims, the group would refuse one.
+   */
+  synchronized <T> CompletionStage<T> inTurn(
+      String persistenceId, Supplier<CompletionStage<T>> claim) {
+    CompletionStage<T> made =
+        underWay
+            .getOrDefault(persistenceId, CompletableFuture.completedStage(null))
+            .handle((answer, failure) -> persistenceId)
+            .thenComposeAsync(ended -> claim.get(), executor);
+    underWay.put(persistenceId, made);
+    return made.whenComplete((answer, failure) -> endTurn(persistenceId, made));
+  }
+
+  private synchronized void endTurn(String persistenceId, CompletionStage<?> claim) {
+    underWay.remove(persistenceId, claim);
   }
 
   /** Records a new claim, or a later index of the same claim. */
@@ -59,7 +90,7 @@ final class Claims implements Extension {
   private static final class Id extends AbstractExtensionId<Claims> {
     @Override
     public Claims createExtension(ExtendedActorSystem system) {
-      return new Claims();
+      return new Claims(system.dispatcher());
     }
   }
 }

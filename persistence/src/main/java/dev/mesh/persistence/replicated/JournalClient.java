@@ -56,7 +56,23 @@ final class JournalClient {
 
   /** Fences all earlier writers of a persistence id and returns its state. */
   CompletionStage<JournalAnswer> claim(String persistenceId) {
-    return propose(new JournalCommand.Claim(persistenceId, UUID.randomUUID()));
+    return claims.inTurn(
+        persistenceId,
+        () ->
+            state(persistenceId)
+                .thenCompose(
+                    seen ->
+                        propose(
+                            new JournalCommand.Claim(
+                                persistenceId, UUID.randomUUID(), seen.epoch()))));
+  }
+
+  /** Returns the state of a persistence id by a linearizable read. Fences nobody. */
+  CompletionStage<JournalAnswer> state(String persistenceId) {
+    GroupId group = Slices.groupOf(persistenceId, groups());
+    return readIndex(group)
+        .thenCompose(index -> query(group, index, new JournalQuery.State(persistenceId)))
+        .thenApply(JournalAnswer::decode);
   }
 
   /**

@@ -143,7 +143,8 @@ public final class ReplicatedReadJournal
                             ids.isEmpty()
                                 ? Optional.<Pair<String, List<String>>>empty()
                                 : Optional.of(Pair.create(ids.get(ids.size() - 1), ids))))
-        .mapConcat(ids -> ids);
+        .mapConcat(ids -> ids)
+        .filter(id -> !id.startsWith(InternalJournal.ID_PREFIX));
   }
 
   /**

@@ -44,13 +44,21 @@ public sealed interface JournalCommand {
    * from now on, so earlier writers are fenced.
    *
    * @param nonce identifies the claim; a retry of the claim has the same nonce
+   * @param seenEpoch the epoch that the claimer has read. In any other epoch the claim is refused,
+   *     so a claim that arrives late does not fence a newer writer
    */
-  record Claim(String persistenceId, UUID nonce) implements JournalCommand {
-    static final int KIND = 1;
+  record Claim(String persistenceId, UUID nonce, long seenEpoch) implements JournalCommand {
+    static final int KIND = 6;
+
+    /** The kind of claims without an epoch, which the logs of data format 4 hold. */
+    static final int UNCONDITIONAL_KIND = 1;
+
+    /** The {@link #seenEpoch} of such a claim. */
+    static final long ANY_EPOCH = -1;
 
     @Override
     public void writeTo(BinaryWriter out) {
-      out.u8(KIND).text(persistenceId).uuid(nonce);
+      out.u8(KIND).text(persistenceId).uuid(nonce).i64(seenEpoch);
     }
   }
 
@@ -196,7 +204,9 @@ public sealed interface JournalCommand {
 
   private static JournalCommand decode(int kind, BinaryReader in) {
     if (kind == Claim.KIND) {
-      return new Claim(in.text(), in.uuid());
+      return new Claim(in.text(), in.uuid(), in.i64());
+    } else if (kind == Claim.UNCONDITIONAL_KIND) {
+      return new Claim(in.text(), in.uuid(), Claim.ANY_EPOCH);
     } else if (kind == Append.KIND) {
       return new Append(
           in.text(), in.i64(), in.text(), in.i64(), in.i32(), in.list(BinaryReader::bytes));

@@ -102,13 +102,20 @@ public final class JournalMachine implements MachinePart {
     throw new IllegalStateException("no rule for " + command);
   }
 
-  /** Begins the next epoch. Commands that carry an earlier epoch are fenced from now on. */
+  /**
+   * Begins the next epoch, unless another claim has come first. Commands that carry an earlier
+   * epoch are fenced from now on.
+   */
   private Status claim(JournalCommand.Claim claim, ActorState actor) {
     if (claim.nonce().equals(actor.nonce)) {
       return Status.DONE;
     }
-    if (claim.nonce().equals(actor.previousNonce)) {
-      return Status.FENCED; // a late copy of an old claim must not fence the newer claim
+    boolean isLate =
+        claim.seenEpoch() == JournalCommand.Claim.ANY_EPOCH
+            ? claim.nonce().equals(actor.previousNonce)
+            : claim.seenEpoch() != actor.epoch;
+    if (isLate) {
+      return Status.FENCED;
     }
     actor.epoch++;
     actor.previousNonce = actor.nonce;

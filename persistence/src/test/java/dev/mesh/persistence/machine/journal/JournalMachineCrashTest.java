@@ -118,7 +118,7 @@ class JournalMachineCrashTest {
       long epoch = random.nextInt(8) == 0 ? actor.epoch - 1 : actor.epoch;
       int kind = random.nextInt(20);
       if (kind < 3) {
-        return new JournalCommand.Claim(id, new UUID(random.nextLong(), random.nextLong()));
+        return new JournalCommand.Claim(id, new UUID(random.nextLong(), random.nextLong()), epoch);
       } else if (kind < 5 && !actor.sent.isEmpty()) {
         return actor.sent.get(
             actor.sent.size() - 1 - random.nextInt(Math.min(3, actor.sent.size())));

@@ -59,7 +59,7 @@ class JournalMachineTest {
   @Test
   void aClaimFencesAllEarlierWriters() {
     probe.append(ID, epoch, "w", 1, "a", "b");
-    JournalAnswer claimed = probe.apply(new JournalCommand.Claim(ID, UUID.randomUUID()));
+    JournalAnswer claimed = probe.apply(new JournalCommand.Claim(ID, UUID.randomUUID(), epoch));
     assertEquals(new JournalAnswer(DONE, epoch + 1, 2, 0), claimed);
     assertEquals(FENCED, probe.append(ID, epoch, "w", 3, "c"));
     assertEquals(FENCED, probe.apply(new JournalCommand.DeleteTo(ID, epoch, 1)).status());
@@ -73,13 +73,36 @@ class JournalMachineTest {
   @Test
   void aRepeatedClaimDoesNotBeginANewEpoch() {
     UUID first = UUID.randomUUID();
-    JournalCommand claim = new JournalCommand.Claim(ID, first);
+    JournalCommand claim = new JournalCommand.Claim(ID, first, epoch);
     JournalAnswer answer = probe.apply(claim);
     assertEquals(answer, probe.apply(claim));
 
     long later = probe.claim(ID);
     assertEquals(FENCED, probe.apply(claim).status());
     assertEquals(later, probe.state(ID).epoch());
+  }
+
+  @Test
+  void aLateClaimDoesNotFenceTheLiveWriter() {
+    JournalCommand delayed = new JournalCommand.Claim(ID, UUID.randomUUID(), epoch);
+    JournalCommand repeated = new JournalCommand.Claim(ID, UUID.randomUUID(), epoch);
+    probe.apply(repeated);
+    probe.claim(ID);
+    long live = probe.claim(ID);
+
+    assertEquals(FENCED, probe.apply(repeated).status());
+    assertEquals(FENCED, probe.apply(delayed).status());
+    assertEquals(DONE, probe.append(ID, live, "w", 1, "a"));
+  }
+
+  @Test
+  void appliesTheClaimsOfDataFormat4InAnyEpoch() {
+    Bytes old = new BinaryWriter(64).u8(1).u8(1).text(ID).uuid(UUID.randomUUID()).done();
+    assertEquals(new JournalAnswer(DONE, epoch + 1, 0, 0), probe.applyBytes(old));
+    probe.claim(ID);
+    assertEquals(FENCED, probe.applyBytes(old).status());
+    probe.claim(ID);
+    assertEquals(new JournalAnswer(DONE, epoch + 4, 0, 0), probe.applyBytes(old));
   }
 
   @Test
@@ -161,7 +184,7 @@ class JournalMachineTest {
             List.of(
                 MachineProbe.command(ID, epoch, "w", 1, "a").encode(),
                 MachineProbe.command(ID, epoch, "w", 2, "b").encode(),
-                new JournalCommand.Claim(ID, UUID.randomUUID()).encode(),
+                new JournalCommand.Claim(ID, UUID.randomUUID(), epoch).encode(),
                 MachineProbe.command(ID, epoch, "w", 3, "c").encode()));
     assertEquals(
         List.of(DONE, DONE, DONE, FENCED), answers.stream().map(JournalAnswer::status).toList());

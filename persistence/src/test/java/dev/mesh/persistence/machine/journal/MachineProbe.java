@@ -41,7 +41,7 @@ public final class MachineProbe {
 
   /** Claims a persistence id and returns its epoch. */
   long claim(String id) {
-    return apply(new JournalCommand.Claim(id, UUID.randomUUID())).epoch();
+    return apply(new JournalCommand.Claim(id, UUID.randomUUID(), state(id).epoch())).epoch();
   }
 
   JournalAnswer.Status append(String id, long epoch, String writer, long first, String... events) {
