@@ -35,14 +35,17 @@ export const locks = ({ live }) => [
 
 const claim = ({ owner, mode, since }) => [owner, mode === 'shared' && ' (shared)', ' since ', time(since)];
 
+const SHOWN_SCHEDULES = 200;
+
 export const schedules = ({ live }) => [
   el('h1', 'Schedules'),
-  live('/v1/schedules', all => table(all, 'There are no schedules. “mesh schedule add” makes one.', {
+  live(`/v1/schedules?limit=${SHOWN_SCHEDULES}`, all => [table(all, 'There are no schedules. “mesh schedule add” makes one.', {
     Schedule: it => it.name,
     When: it => [el('code', it.when), ` ${it.zone}`],
-    'Next time': it => time(it.next),
+    'Next time': it => it.paused ? 'paused' : time(it.next),
+    'Last run': it => it.runs.length > 0 && [time(it.runs[0].time), ` ${it.runs[0].outcome}`],
     Kind: it => it.task.kind,
     'If missed': it => it.missed,
     Overlap: it => it.overlap,
-  })),
+  }), all.length === SHOWN_SCHEDULES && el('p', `These are the first ${SHOWN_SCHEDULES}. “mesh schedule list” shows all.`)]),
 ];

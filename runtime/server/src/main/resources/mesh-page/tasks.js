@@ -69,13 +69,12 @@ function bulk(verb, filter, states, change) {
   return chosen.length > 0 && form(`${verb} all ${chosen.length > 1 ? 'open' : chosen[0]}`, changeAll);
 }
 
-/** Leaves out the tasks of the kind `schedule`: without them, the schedules would stop. */
 async function idsOf(filter, states) {
   const ids = new Set();
   for (const status of states) {
     const pageAfter = last => call('GET', listPath({ ...filter, status, limit: 500, after: last?.id }));
     for (let page = await pageAfter(); page.length > 0; page = await pageAfter(page.at(-1))) {
-      page.filter(it => it.kind !== 'schedule').forEach(it => ids.add(it.id));
+      page.forEach(it => ids.add(it.id));
     }
   }
   return [...ids];

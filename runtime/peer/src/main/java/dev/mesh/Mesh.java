@@ -31,6 +31,7 @@ import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
+import dev.mesh.task.schedule.service.ScheduleClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,7 +163,7 @@ public final class Mesh implements Extension, LockFactory {
    * #ready}.
    */
   public Schedules schedules() {
-    return new Schedules(tasks(), memory(Schedules.NAMESPACE));
+    return new Schedules(ScheduleClient.get(system));
   }
 
   /**

@@ -70,6 +70,10 @@ final class CommandOutput {
     print("run", peer, file.toString());
     print("schedule add", "--name=c --kind=echo --payload=a" + peer, "0 3 1 1 *");
     print("schedule list", peer);
+    print("schedule run", "c" + peer);
+    print("schedule pause", "c" + peer);
+    print("schedule resume", "c" + peer);
+    print("schedule show", "c" + peer);
     print("schedule remove", "c" + peer);
   }
 

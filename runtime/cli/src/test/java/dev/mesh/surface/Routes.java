@@ -180,6 +180,16 @@ final class Routes {
     peer.ok("PUT /v1/schedules/{name=s}", rules + "'task':{'kind':'echo','payloadBase64':'/w=='}}");
     peer.ok("GET /v1/schedules/{name=s}");
     peer.ok("GET /v1/schedules");
+    peer.ok("POST /v1/schedules/{name=s}/run");
+    String refused = "{'when':'@yearly','task':{'kind':'echo','notify':'https://a.invalid/'}}";
+    peer.ok("PUT /v1/schedules/{name=s}", refused);
+    peer.call("POST /v1/schedules/{name=s}/run").expect(400);
+    peer.ok("POST /v1/schedules/{name=s}/pause");
+    peer.ok("POST /v1/schedules/{name=s}/resume");
+    peer.ok("GET /v1/schedules/{name=s}");
+    peer.ok("PUT /v1/schedules/{name=t}", refused);
+    peer.ok("GET /v1/schedules?after=a&limit=1");
+    peer.ok("DELETE /v1/schedules/{name=t}");
     peer.ok("DELETE /v1/schedules/{name=s}");
   }
 

@@ -32,8 +32,6 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
-import dev.mesh.task.schedule.ScheduleKind;
-import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.service.AttemptCounts;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
@@ -76,6 +74,7 @@ final class TaskService {
   private final MemoryService memory;
   private final LockService sessions;
   private final EvidenceLog evidence;
+  private final ScheduleService schedules;
   private final PeerContext peer;
   private final ReputationRecorder recorder;
   private final ServiceMessages messages = new ServiceMessages();
@@ -104,6 +103,7 @@ final class TaskService {
     this.memory = services.memory();
     this.sessions = services.sessions();
     this.evidence = services.evidence();
+    this.schedules = new ScheduleService(system, settings, memory, services.shards(), peer.state());
     this.peer = peer;
     this.recorder = recorder;
     TaskSettings tasks = settings.tasks();
@@ -173,8 +173,7 @@ final class TaskService {
             peer.state()::refusal,
             sessions);
     Tasks tasks = new MeshTasks(mesh, node, handlers, OpenCalls.get(system), settings.tasks());
-    Schedules schedules = new Schedules(tasks, memory.namespace(Schedules.NAMESPACE));
-    tasks.handle(ScheduleKind.NAME, new ScheduleKind(tasks, schedules));
+    schedules.start(tasks);
     tasks.handle(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
     if (!settings.tasks().notifications().hosts().isEmpty()) {
       tasks.handle(

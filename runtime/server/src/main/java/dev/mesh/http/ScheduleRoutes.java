@@ -11,13 +11,14 @@ import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.Schedule.Missed;
 import dev.mesh.task.schedule.Schedule.Overlap;
+import dev.mesh.task.schedule.ScheduleStatus;
 import dev.mesh.task.schedule.Schedules;
 import java.time.DateTimeException;
-import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** The routes below {@code /v1/schedules}: list, read, put and remove schedules. */
+/** The routes below {@code /v1/schedules}: list, read, put, pause, run and remove schedules. */
 final class ScheduleRoutes {
   private static final Set<String> FIELDS = Set.of("when", "zone", "missed", "overlap", "task");
 
@@ -37,22 +38,40 @@ final class ScheduleRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get(
-            "/v1/schedules",
-            call -> schedules().list().thenApply(all -> JsonResponses.ok(write(all)))),
+        Route.get("/v1/schedules", this::list).taking("after", "limit"),
         Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
-        Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json())),
-        Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))));
+        Route.put("/v1/schedules/{name}", call -> put(read(call.path("name"), call.json()))),
+        Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),
+        Route.post("/v1/schedules/{name}/pause", call -> ok(schedules().pause(call.path("name")))),
+        Route.post(
+            "/v1/schedules/{name}/resume", call -> ok(schedules().resume(call.path("name")))),
+        Route.post("/v1/schedules/{name}/run", call -> run(call.path("name"))));
+  }
+
+  private CompletionStage<Response> list(Call call) {
+    int limit =
+        call.number("limit", 1, Schedules.MAX_PAGE).map(Long::intValue).orElse(Schedules.MAX_PAGE);
+    return schedules().page(call.parameter("after"), limit).thenApply(page -> write(page, limit));
   }
 
   private CompletionStage<Response> get(String name) {
-    return schedules().get(name).thenApply(found -> JsonResponses.ok(found(name, found)));
+    return ok(schedules().status(name).thenApply(found -> found.orElseThrow(() -> none(name))));
   }
 
-  private CompletionStage<Response> put(String name, JsonNode json) {
+  private static CompletionStage<Response> ok(CompletionStage<ScheduleStatus> status) {
+    return status.thenApply(ScheduleRoutes::write).thenApply(JsonResponses::ok);
+  }
+
+  private CompletionStage<Response> put(Schedule schedule) {
     return schedules()
-        .put(read(name, json))
-        .thenApply(next -> JsonResponses.ok(object(name).put("next", next.toString())));
+        .put(schedule)
+        .thenApply(next -> JsonResponses.ok(object(schedule.name()).put("next", next.toString())));
+  }
+
+  private CompletionStage<Response> run(String name) {
+    return schedules()
+        .runNow(name)
+        .thenApply(task -> JsonResponses.ok(object(name).put("task", task)));
   }
 
   private CompletionStage<Response> remove(String name) {
@@ -109,10 +128,6 @@ final class ScheduleRoutes {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  private static JsonNode found(String name, Optional<Schedule> found) {
-    return found.map(ScheduleRoutes::write).orElseThrow(() -> none(name));
-  }
-
   private static JsonNode gone(String name, boolean removed) {
     if (!removed) {
       throw none(name);
@@ -128,25 +143,40 @@ final class ScheduleRoutes {
     return JsonNodeFactory.instance.objectNode().put("name", name);
   }
 
-  private static ArrayNode write(List<Schedule> schedules) {
+  private static Response write(Schedules.Page page, int limit) {
+    List<ScheduleStatus> schedules = page.schedules();
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     schedules.forEach(schedule -> json.add(write(schedule)));
+    if (!page.more()) {
+      return JsonResponses.ok(json);
+    }
+    String last = schedules.get(schedules.size() - 1).schedule().name();
+    return JsonResponses.ok(json)
+        .withHeader(
+            "Link", "</v1/schedules?after=%s&limit=%s>; rel=\"next\"".formatted(last, limit));
+  }
+
+  private static JsonNode write(ScheduleStatus status) {
+    Schedule schedule = status.schedule();
+    ObjectNode json = object(schedule.name()).put("when", schedule.when());
+    json.put("zone", schedule.zone().getId());
+    status.next().ifPresent(next -> json.put("next", next.toString()));
+    json.put("missed", text(schedule.missed())).put("overlap", text(schedule.overlap()));
+    json.put("paused", status.paused());
+    ObjectNode task = json.putObject("task").put("kind", schedule.task().kind());
+    Json.putBytes(task, "payload", schedule.task().payload());
+    ArrayNode runs = json.putArray("runs");
+    status.runs().forEach(run -> write(run, runs.addObject()));
     return json;
   }
 
-  private static JsonNode write(Schedule schedule) {
-    ObjectNode json = object(schedule.name()).put("when", schedule.when());
-    json.put("zone", schedule.zone().getId());
-    schedule.next(Instant.now()).ifPresent(next -> json.put("next", next.toString()));
-    json.put("missed", text(schedule.missed())).put("overlap", text(schedule.overlap()));
-    ObjectNode task = json.putObject("task").put("kind", schedule.task().kind());
-    Json.putBytes(task, "payload", schedule.task().payload());
-    return json;
+  private static void write(ScheduleStatus.Run run, ObjectNode json) {
+    json.put("time", run.time().toString()).put("outcome", text(run.outcome()));
+    run.task().ifPresent(task -> json.put("task", task));
+    run.error().ifPresent(error -> json.put("error", error));
   }
 
   private Schedules schedules() {
-    return new Schedules(
-        mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health())),
-        mesh.memory(Schedules.NAMESPACE).orElseThrow(() -> Problem.starting(mesh.health())));
+    return mesh.schedules().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 }

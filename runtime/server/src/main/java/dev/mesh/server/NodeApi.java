@@ -29,6 +29,7 @@ import dev.mesh.protocols.heartbeat.FailureDetector;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -251,6 +252,11 @@ final class NodeApi implements MeshApi {
   @Override
   public Optional<Memory> memory(String namespace) {
     return node.mesh().map(mesh -> mesh.memory(namespace));
+  }
+
+  @Override
+  public Optional<Schedules> schedules() {
+    return tasks().flatMap(ready -> node.mesh()).map(Mesh::schedules);
   }
 
   @Override

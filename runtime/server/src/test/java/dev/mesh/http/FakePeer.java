@@ -21,6 +21,7 @@ import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -44,6 +45,7 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   private final Map<String, FakeMemory> memories;
   private final HttpServer server;
   private final MeshEvents events = new MeshEvents(3, InstantSource.system());
+  private volatile Optional<Schedules> schedules = Optional.empty();
   private volatile PeerMode mode = PeerMode.NORMAL;
   private volatile CountDownLatch blockedDiagnosis; // null unless diagnoses never complete
 
@@ -192,6 +194,16 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   @Override
   public Optional<Tasks> tasks() {
     return mode == PeerMode.STARTING ? Optional.empty() : Optional.of(tasks);
+  }
+
+  /** Serves the schedules of a real peer. */
+  void serve(Schedules real) {
+    schedules = Optional.of(real);
+  }
+
+  @Override
+  public Optional<Schedules> schedules() {
+    return schedules;
   }
 
   @Override

@@ -4,13 +4,78 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.MeshOfOne;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ScheduleRoutesTest extends RouteTest {
   private static final String TASK = "\"task\": {\"kind\": \"echo\", \"payload\": \"hi\"}";
+
+  @TempDir private static Path folder;
+  private static MeshOfOne application;
+
+  @BeforeAll
+  static void startMesh() {
+    application = MeshOfOne.start(folder, "");
+    application.mesh().ready().toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+  }
+
+  @AfterAll
+  static void stopMesh() {
+    application.close();
+  }
+
+  @BeforeEach
+  void serveSchedules() {
+    peer.serve(application.mesh().schedules());
+  }
+
+  private HttpResponse<String> put(String name, String when) throws Exception {
+    return send("PUT", "/v1/schedules/" + name, "{\"when\": \"%s\", %s}".formatted(when, TASK));
+  }
+
+  @Test
+  void pausesRunsAndResumesASchedule() throws Exception {
+    put("report", "@yearly");
+    JsonNode paused = json(send("POST", "/v1/schedules/report/pause", ""));
+    assertTrue(paused.path("paused").asBoolean() && !paused.has("next"), paused.toString());
+    JsonNode task = json(send("POST", "/v1/schedules/report/run", "")).get("task");
+    JsonNode resumed = json(send("POST", "/v1/schedules/report/resume", ""));
+    assertTrue(resumed.has("next"), resumed.toString());
+    assertEquals(task, resumed.at("/runs/0/task"));
+    assertEquals("submitted", resumed.at("/runs/0/outcome").asText());
+    send("DELETE", "/v1/schedules/report", "");
+    assertEquals(404, send("POST", "/v1/schedules/report/run", "").statusCode());
+  }
+
+  @Test
+  void aPageLinksToTheNextOne() throws Exception {
+    put("x1", "@yearly");
+    put("x2", "@yearly");
+    HttpResponse<String> first = get("/v1/schedules?after=x&limit=1");
+    assertEquals(
+        Optional.of("</v1/schedules?after=x1&limit=1>; rel=\"next\""),
+        first.headers().firstValue("Link"));
+    HttpResponse<String> last = get("/v1/schedules?after=x1&limit=1");
+    assertEquals("x2", json(last).at("/0/name").asText());
+    assertEquals(Optional.empty(), last.headers().firstValue("Link"));
+  }
+
+  @Test
+  void aRefusedChangeKeepsTheSchedule() throws Exception {
+    put("weekly", "@weekly");
+    assertEquals(400, put("weekly", "every 99999999d").statusCode());
+    assertEquals("@weekly", json(get("/v1/schedules/weekly")).path("when").asText());
+  }
 
   @Test
   void putsReadsAndRemovesASchedule() throws Exception {

@@ -1,10 +1,12 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Table;
+import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import java.util.List;
 import java.util.UUID;
@@ -20,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "schedule",
     mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "(add | list | remove)",
+    synopsisSubcommandLabel = "(add | list | show | pause | resume | run | remove)",
     description =
         "Run a command or another task at set times. Each run happens once in the mesh, not once per peer.")
 public final class ScheduleCommand implements Runnable {
@@ -30,7 +32,7 @@ public final class ScheduleCommand implements Runnable {
 
   @Override
   public void run() {
-    throw wrongUsage("name an action: add, list or remove");
+    throw wrongUsage("name an action: add, list, show, pause, resume, run or remove");
   }
 
   private ParameterException wrongUsage(String message) {
@@ -69,7 +71,7 @@ public final class ScheduleCommand implements Runnable {
       @Parameters(
               index = "0",
               paramLabel = "WHEN",
-              description = "A cron expression like \"0 3 * * *\", or \"every 5m\".")
+              description = "A cron expression like \"0 3 * * *\" or @daily, or \"every 5m\".")
           String when,
       @Parameters(
               index = "1..*",
@@ -108,7 +110,18 @@ public final class ScheduleCommand implements Runnable {
 
   @Command(name = "list", mixinStandardHelpOptions = true, description = "List the schedules.")
   void list(@Mixin ClientOptions mesh) {
-    JsonNode schedules = mesh.client().get("/v1/schedules");
+    MeshClient client = mesh.client();
+    ArrayNode schedules = Console.MAPPER.createArrayNode();
+    for (JsonNode page = client.get("/v1/schedules");
+        !page.isEmpty();
+        page =
+            client.get("/v1/schedules?after=" + page.get(page.size() - 1).path("name").asText())) {
+      page.forEach(schedules::add);
+    }
+    mesh.print(schedules, tableOf(schedules));
+  }
+
+  private static String tableOf(Iterable<JsonNode> schedules) {
     Table table = new Table("name", "when", "zone", "next", "task");
     for (JsonNode it : schedules) {
       JsonNode task = it.path("task");
@@ -116,10 +129,62 @@ public final class ScheduleCommand implements Runnable {
           it.path("name").asText(),
           it.path("when").asText(),
           it.path("zone").asText(),
-          it.path("next").asText(),
+          it.path("paused").asBoolean() ? "paused" : it.path("next").asText(),
           task.path("kind").asText() + " " + task.path("payload").asText());
     }
-    mesh.print(schedules, String.join("\n", table.lines()));
+    return String.join("\n", table.lines());
+  }
+
+  @Command(
+      name = "show",
+      mixinStandardHelpOptions = true,
+      description = "Show a schedule and its last runs.")
+  void show(
+      @Mixin ClientOptions mesh,
+      @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
+    JsonNode schedule = mesh.client().get(path(name));
+    Table runs = new Table("time", "outcome", "task or error");
+    for (JsonNode run : schedule.path("runs")) {
+      runs.row(
+          run.path("time").asText(),
+          run.path("outcome").asText(),
+          run.path("task").asText(run.path("error").asText()));
+    }
+    String history =
+        schedule.path("runs").isEmpty() ? "no runs yet" : String.join("\n", runs.lines());
+    mesh.print(schedule, tableOf(List.of(schedule)) + "\n\n" + history);
+  }
+
+  @Command(
+      name = "pause",
+      mixinStandardHelpOptions = true,
+      description = "Pause a schedule. Its times are left out until you resume it.")
+  void pause(
+      @Mixin ClientOptions mesh,
+      @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
+    mesh.print(mesh.client().post(path(name) + "/pause", new byte[0]), "paused " + name);
+  }
+
+  @Command(
+      name = "resume",
+      mixinStandardHelpOptions = true,
+      description = "End the pause of a schedule. Prints the time of the next run.")
+  void resume(
+      @Mixin ClientOptions mesh,
+      @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
+    JsonNode resumed = mesh.client().post(path(name) + "/resume", new byte[0]);
+    mesh.print(resumed, "%s runs at %s".formatted(name, resumed.path("next").asText()));
+  }
+
+  @Command(
+      name = "run",
+      mixinStandardHelpOptions = true,
+      description = "Run a schedule once now, even if it is paused. Prints the id of the task.")
+  void runNow(
+      @Mixin ClientOptions mesh,
+      @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
+    JsonNode run = mesh.client().writeForJson("POST", path(name) + "/run", new byte[0]);
+    mesh.print(run, run.path("task").asText());
   }
 
   @Command(

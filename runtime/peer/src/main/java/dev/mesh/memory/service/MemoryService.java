@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +43,7 @@ public final class MemoryService {
   /** How long a watch waits before it retries a read that no replica has answered. */
   static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
+  private final ActorSystem<?> system;
   private final OpenCalls calls;
   private final CommitSignals commits;
   private final Locks sessions;
@@ -59,6 +61,7 @@ public final class MemoryService {
    */
   public MemoryService(
       ActorSystem<?> system, MemorySettings settings, ReplicatedLog log, Locks sessions) {
+    this.system = system;
     this.commits = CommitSignals.get(system);
     this.sessions = sessions;
     this.calls = OpenCalls.get(system);
@@ -75,6 +78,13 @@ public final class MemoryService {
   public Memory namespace(String name) {
     checkName("namespace", name);
     return new ReplicatedMemory(this, name, Slices.groupOf("memory/" + name, settings.groups()));
+  }
+
+  /** Returns the actor system of the peer that has opened a namespace; empty if no peer has. */
+  public static Optional<ActorSystem<?>> systemOf(Memory namespace) {
+    return namespace instanceof ReplicatedMemory it
+        ? Optional.of(it.service().system)
+        : Optional.empty();
   }
 
   /**

@@ -43,6 +43,10 @@ final class ReplicatedMemory implements Memory {
     this.group = group;
   }
 
+  MemoryService service() {
+    return service;
+  }
+
   @Override
   public String namespace() {
     return namespace;

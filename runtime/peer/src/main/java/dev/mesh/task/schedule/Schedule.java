@@ -2,6 +2,7 @@ package dev.mesh.task.schedule;
 
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
+import dev.mesh.task.schedule.rules.Times;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Optional;
@@ -11,9 +12,9 @@ import java.util.Optional;
  * methods that take a value return a copy with that value.
  *
  * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
- * @param when a cron expression with five fields, like {@code 0 3 * * *}, or an interval, like
- *     {@code every 5m}
- * @param zone the time zone of the cron expression
+ * @param when a cron expression with five fields, like {@code 0 3 * * *} or {@code @daily}, or an
+ *     interval, like {@code every 5m}
+ * @param zone the time zone of the cron expression, or of an interval of whole days
  * @param task the task to run each time. Its id is replaced by the name of the schedule and the
  *     time. Its deadline moves with each run, so that every run has the same amount of time
  * @param missed what happens to runs that were due while the mesh was down
@@ -25,7 +26,7 @@ public record Schedule(
   /** Enough to list every value of each field. Longer expressions take seconds to parse. */
   private static final int MAX_WHEN_LENGTH = 1_000;
 
-  /** The rule for runs that were due while the mesh was down. */
+  /** The rule for times that are more than a minute late, for example because the mesh was down. */
   public enum Missed {
     /** The task runs once, for the latest missed time. */
     LATEST,

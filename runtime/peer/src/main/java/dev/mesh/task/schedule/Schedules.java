@@ -1,21 +1,20 @@
 package dev.mesh.task.schedule;
 
-import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
-import dev.mesh.memory.MismatchException;
-import dev.mesh.persistence.Failures;
-import dev.mesh.persistence.serialization.JsonValues;
-import dev.mesh.protocols.Bytes;
+import dev.mesh.memory.service.MemoryService;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.schedule.service.OldSchedules;
+import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Instant;
-import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apiguardian.api.API;
 
 /**
  * The schedules of the mesh.
@@ -26,135 +25,148 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>The mesh submits one task for each scheduled time, even if peers fail. The task's id is the
  * schedule's name, a colon and the time. To run a callback at set times, register a handler and
- * schedule a task of its kind. Thread-safe.
+ * schedule a task of its kind. A change takes effect whole or not at all. Stages fail with {@link
+ * TasksException}, which says whether the outcome is known. Thread-safe.
  */
 public final class Schedules {
-  /** The namespace of the shared memory that has the schedules, by name. */
-  public static final String NAMESPACE = "mesh-schedules";
+  /**
+   * The namespace of the shared memory in which earlier releases kept the schedules. The mesh moves
+   * them from there into its journal, once.
+   */
+  public static final String NAMESPACE = OldSchedules.NAMESPACE;
 
-  private static final List<TaskStatus> OPEN =
-      List.of(TaskStatus.QUEUED, TaskStatus.AWARDED, TaskStatus.RUNNING);
+  /** The most schedules in one {@link Page}. */
+  public static final int MAX_PAGE = 1000;
 
-  private final Tasks tasks;
-  private final Memory memory;
-  private final InstantSource clock;
+  private final ScheduleClient client;
 
   /**
-   * @param memory the namespace {@link #NAMESPACE}
+   * Some schedules, in the order of their names.
+   *
+   * @param more whether another page follows: ask for the schedules after the last name
    */
-  public Schedules(Tasks tasks, Memory memory) {
-    this(tasks, memory, InstantSource.system());
+  public record Page(List<ScheduleStatus> schedules, boolean more) {
+    public Page {
+      schedules = List.copyOf(schedules);
+    }
   }
 
-  Schedules(Tasks tasks, Memory memory, InstantSource clock) {
-    this.tasks = tasks;
-    this.memory = memory;
-    this.clock = clock;
+  @API(status = API.Status.INTERNAL)
+  public Schedules(ScheduleClient client) {
+    this.client = client;
+  }
+
+  /**
+   * Opens the schedules of the mesh to which {@code memory} belongs.
+   *
+   * @param memory the namespace {@link #NAMESPACE}, as {@code Mesh.memory} returns it
+   * @deprecated use {@code Mesh.schedules()}
+   */
+  @Deprecated
+  public Schedules(Tasks tasks, Memory memory) {
+    this(
+        MemoryService.systemOf(memory)
+            .map(ScheduleClient::get)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "the memory %s belongs to no peer; use Mesh.schedules()"
+                            .formatted(memory))));
   }
 
   /**
    * Adds a schedule, or replaces the schedule with the same name. Nothing changes if the two are
-   * equal, so an application can put its schedules at each start. Returns the time of the next run.
-   * If the stage fails, put the schedule again.
+   * equal, so an application can put its schedules at each start. A paused schedule stays paused.
+   * Returns the next scheduled time.
+   *
+   * @throws InvalidTaskException if the schedule has no time in the future
    */
   public CompletionStage<Instant> put(Schedule schedule) {
-    Instant now = clock.instant();
-    StoredSchedule stored = StoredSchedule.of(schedule, now.toEpochMilli(), now);
     Instant next =
-        stored
-            .times()
-            .after(now)
+        schedule
+            .next(client.now())
             .orElseThrow(
                 () ->
                     new InvalidTaskException(
-                        "'%s' has no time in the future".formatted(schedule.when())));
-    return find(schedule.name())
-        .thenCompose(
-            known ->
-                known
-                    .filter(it -> it.isStartedAs(stored))
-                    .map(it -> isAlive(schedule.name(), it.chain(), OPEN))
-                    .orElse(CompletableFuture.completedStage(false)))
-        .thenCompose(
-            isAlive ->
-                isAlive
-                    ? CompletableFuture.completedStage(null)
-                    : start(schedule.name(), stored, next))
-        .thenApply(done -> next);
-  }
-
-  /**
-   * Returns whether the schedule's chain of tasks (see {@link ScheduleKind}) still has an open
-   * task. Somebody may have cancelled that task.
-   */
-  private CompletionStage<Boolean> isAlive(String name, long chain, List<TaskStatus> statuses) {
-    if (statuses.isEmpty()) {
-      return CompletableFuture.completedStage(false);
-    }
-    String prefix = Link.idPrefix(name, chain);
-    return tasks
-        .list(new Tasks.Query(Optional.of(statuses.get(0)), 1, Optional.of(prefix)))
-        .thenCompose(
-            found ->
-                found.stream().anyMatch(task -> task.id().startsWith(prefix))
-                    ? CompletableFuture.completedStage(true)
-                    : isAlive(name, chain, statuses.subList(1, statuses.size())));
-  }
-
-  /**
-   * Stores a schedule, submits the task that waits for the first scheduled time, and marks the
-   * schedule as started.
-   */
-  private CompletionStage<?> start(String name, StoredSchedule schedule, Instant first) {
-    Link link = new Link(name, schedule.chain(), first, Optional.empty());
-    return memory
-        .put(name, JsonValues.write(schedule).toArray())
-        .thenCompose(
-            version ->
-                tasks
-                    .enqueue(link.task())
-                    .thenCompose(submitted -> started(name, version, schedule)));
-  }
-
-  private CompletionStage<?> started(String name, long version, StoredSchedule schedule) {
-    return memory
-        .compareAndSet(
-            name, version, JsonValues.write(schedule.started(schedule.chain())).toArray())
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof MismatchException
-                    ? CompletableFuture.completedStage(version) // replaced meanwhile
-                    : CompletableFuture.failedStage(failure));
+                        "'%s' has no time in the future, up to the year 9999; choose other times"
+                            .formatted(schedule.when())));
+    return client
+        .put(schedule.name(), Definitions.of(schedule), schedule.task().payload().length())
+        .thenApply(stored -> stored.nextTime().orElse(next));
   }
 
   /**
    * Removes a schedule, and returns whether it existed. Runs that were already submitted continue.
    */
   public CompletionStage<Boolean> remove(String name) {
-    return memory.delete(Task.checkSchedule(name));
+    return client.remove(Task.checkSchedule(name));
+  }
+
+  /**
+   * Pauses a schedule: its times are left out until {@link #resume}. Fails with {@code NOT_FOUND}
+   * if there is no such schedule.
+   */
+  public CompletionStage<ScheduleStatus> pause(String name) {
+    return client.pause(Task.checkSchedule(name), true).thenApply(Definitions::statusOf);
+  }
+
+  /** Ends a pause. The schedule goes on with its next time in the future. */
+  public CompletionStage<ScheduleStatus> resume(String name) {
+    return client.pause(Task.checkSchedule(name), false).thenApply(Definitions::statusOf);
+  }
+
+  /**
+   * Runs a schedule once now, even if it is paused, and returns the id of the submitted task. The
+   * scheduled times stay as they are. Fails with {@code CONFLICT} if {@link Schedule.Overlap#SKIP}
+   * skips the run, and with {@code NOT_FOUND} if there is no such schedule.
+   */
+  public CompletionStage<String> runNow(String name) {
+    return client.runNow(Task.checkSchedule(name));
   }
 
   public CompletionStage<Optional<Schedule>> get(String name) {
-    return find(Task.checkSchedule(name))
-        .thenApply(stored -> stored.map(it -> it.toSchedule(name, clock.instant())));
+    return status(name).thenApply(found -> found.map(ScheduleStatus::schedule));
   }
 
-  CompletionStage<Optional<StoredSchedule>> find(String name) {
-    return memory.get(name).thenApply(found -> found.map(entry -> read(entry.value())));
+  /** Returns a schedule with its next time and its last runs. */
+  public CompletionStage<Optional<ScheduleStatus>> status(String name) {
+    return client
+        .read(Task.checkSchedule(name))
+        .thenApply(found -> found.map(Definitions::statusOf));
   }
 
-  private static StoredSchedule read(Bytes json) {
-    return JsonValues.read(json, StoredSchedule.class);
-  }
-
-  /** Returns the schedules in the order of their names, at most {@value Memory#MAX_LIST}. */
-  public CompletionStage<List<Schedule>> list() {
-    return memory
-        .list(Listing.Query.of(""))
+  /**
+   * Returns the next page of schedules. A page with large payloads ends before the limit.
+   *
+   * @param after only schedules with a greater name; empty for the first page
+   * @param limit 1 to {@value #MAX_PAGE}
+   * @throws InvalidTaskException if a value is invalid
+   */
+  public CompletionStage<Page> page(Optional<String> after, int limit) {
+    if (limit < 1 || limit > MAX_PAGE) {
+      throw new InvalidTaskException("limit %d is not in 1 to %d".formatted(limit, MAX_PAGE));
+    }
+    return client
+        .list(after.map(Task::checkSchedule).orElse(""), limit)
         .thenApply(
-            page ->
-                page.entries().stream()
-                    .map(it -> read(it.entry().value()).toSchedule(it.key(), clock.instant()))
-                    .toList());
+            it -> new Page(it.schedules().stream().map(Definitions::statusOf).toList(), it.more()));
+  }
+
+  /** Returns all schedules in the order of their names, by reading every {@link #page}. */
+  public CompletionStage<List<Schedule>> list() {
+    return listRest(new ArrayList<>());
+  }
+
+  private CompletionStage<List<Schedule>> listRest(List<Schedule> found) {
+    Optional<String> last =
+        found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1).name());
+    return page(last, MAX_PAGE)
+        .thenCompose(
+            page -> {
+              page.schedules().forEach(it -> found.add(it.schedule()));
+              return page.more()
+                  ? listRest(found)
+                  : CompletableFuture.completedStage(List.copyOf(found));
+            });
   }
 }

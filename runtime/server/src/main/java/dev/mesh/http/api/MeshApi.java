@@ -10,6 +10,7 @@ import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -62,6 +63,9 @@ public interface MeshApi {
 
   /** Returns the tasks of the mesh; empty while the peer starts. */
   Optional<Tasks> tasks();
+
+  /** Returns the schedules; empty while the peer starts. */
+  Optional<Schedules> schedules();
 
   /**
    * Returns one namespace of the shared memory; empty while the peer starts.

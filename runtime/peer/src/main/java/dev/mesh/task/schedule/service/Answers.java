@@ -1,0 +1,68 @@
+package dev.mesh.task.schedule.service;
+
+import dev.mesh.task.TasksException;
+import dev.mesh.task.schedule.rules.Changes;
+import dev.mesh.task.schedule.rules.Entry;
+import dev.mesh.task.schedule.rules.Event;
+import dev.mesh.task.schedule.rules.ScheduleTable;
+import dev.mesh.task.schedule.rules.SteadyClock.Reading;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Translates a {@link Call} into the events that it causes, and its {@link Reply}. */
+final class Answers {
+  /** The size at which a shard's page ends. A page has at least one schedule. */
+  private static final int PAGE_BYTES = 192 * 1024;
+
+  /** The events of a call. Ask for the reply after they are applied. */
+  record Answer(List<Event> events, Supplier<Reply> reply) {}
+
+  private Answers() {}
+
+  static Answer to(Call call, ScheduleTable table, Reading clock) {
+    try {
+      return accept(call, table, clock);
+    } catch (TasksException e) {
+      return new Answer(List.of(), () -> new Reply.Refused(e.code(), e.getMessage()));
+    }
+  }
+
+  private static Answer accept(Call call, ScheduleTable table, Reading clock) {
+    long now = clock.now();
+    if (call instanceof Call.Put it) {
+      return new Answer(
+          Changes.put(table, it.name(), it.definition(), clock),
+          () -> found(table, it.name(), now));
+    } else if (call instanceof Call.Remove it) {
+      Reply before = found(table, it.name(), now);
+      return new Answer(Changes.remove(table, it.name()), () -> before);
+    } else if (call instanceof Call.Pause it) {
+      return new Answer(
+          Changes.pause(table, it.name(), it.paused(), now), () -> found(table, it.name(), now));
+    } else if (call instanceof Call.RunNow it) {
+      return new Answer(
+          Changes.runNow(table, it.name(), it.run()), () -> found(table, it.name(), now));
+    } else if (call instanceof Call.Read it) {
+      return new Answer(List.of(), () -> found(table, it.name(), now));
+    }
+    return new Answer(List.of(), () -> page(table, (Call.ReadPage) call, now));
+  }
+
+  private static Reply found(ScheduleTable table, String name, long now) {
+    return new Reply.Found(table.find(name).map(entry -> Overview.of(entry, now)));
+  }
+
+  private static Reply page(ScheduleTable table, Call.ReadPage call, long now) {
+    List<Overview> page = new ArrayList<>();
+    int bytes = 0;
+    for (Entry entry : table.after(call.after())) {
+      bytes += entry.size();
+      if (page.size() == call.limit() || (bytes > PAGE_BYTES && !page.isEmpty())) {
+        return new Reply.Page(page, true);
+      }
+      page.add(Overview.of(entry, now));
+    }
+    return new Reply.Page(page, false);
+  }
+}

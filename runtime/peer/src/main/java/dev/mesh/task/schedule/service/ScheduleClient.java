@@ -1,0 +1,189 @@
+package dev.mesh.task.schedule.service;
+
+import dev.mesh.clock.MeshClock;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.Stages;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.schedule.rules.Definition;
+import dev.mesh.task.schedule.rules.Run;
+import dev.mesh.task.schedule.service.ShardCalls.Access;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.ExtensionId;
+
+/**
+ * The calls of one peer on the schedules. Stages fail with {@link TasksException}. A Pekko
+ * extension; thread-safe.
+ */
+public final class ScheduleClient implements Extension {
+  /** The number of shards. Stored schedules depend on it and on {@link #shardOf}. */
+  public static final int SHARDS = 16;
+
+  /** How often {@link #runNow} looks at its run, with pauses that grow to 10 s in all. */
+  private static final int MAX_LOOKS = 45;
+
+  private static final Duration LOOK_PAUSE = Duration.ofMillis(10);
+
+  private static final ExtensionId<ScheduleClient> ID =
+      new ExtensionId<>() {
+        @Override
+        public ScheduleClient createExtension(ActorSystem<?> system) {
+          return new ScheduleClient(system);
+        }
+      };
+
+  private record Connection(Environment peer, ShardCalls shards) {}
+
+  private final ActorSystem<?> system;
+  private volatile Optional<Connection> connection = Optional.empty();
+
+  private ScheduleClient(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  public static ScheduleClient get(ActorSystem<?> system) {
+    return system.registerExtension(ID);
+  }
+
+  static int shardOf(String name) {
+    return Math.floorMod(name.hashCode(), SHARDS);
+  }
+
+  /**
+   * Begins to take calls.
+   *
+   * @param hosts sends a message to the {@link ScheduleHost} with a number, wherever it runs
+   */
+  public void connect(Environment peer, BiConsumer<Integer, ScheduleHost.Command> hosts) {
+    connection = Optional.of(new Connection(peer, new ShardCalls(system, hosts, peer.readOnly())));
+  }
+
+  /** Returns the mesh time. */
+  public Instant now() {
+    return MeshClock.get(system).instant();
+  }
+
+  public CompletionStage<Overview> put(String name, Definition definition, int payloadBytes) {
+    Optional<TasksException> refusal =
+        connection.flatMap(it -> sizeRefusal(it.peer(), name, definition, payloadBytes));
+    return refusal.isPresent()
+        ? CompletableFuture.failedStage(refusal.get())
+        : find(name, Access.WRITE, to -> new Call.Put(name, definition, to))
+            .thenApply(Optional::orElseThrow);
+  }
+
+  private static Optional<TasksException> sizeRefusal(
+      Environment peer, String name, Definition definition, int payloadBytes) {
+    if (payloadBytes > peer.maxPayload()) {
+      return Optional.of(
+          new TasksException(
+              Code.TOO_LARGE,
+              "the payload of schedule '%s' has %d bytes, more than mesh.tasks.max-payload = %d; store it elsewhere and schedule its name"
+                  .formatted(name, payloadBytes, peer.maxPayload())));
+    } else if (definition.size() > peer.maxEventBytes()) {
+      return Optional.of(
+          new TasksException(
+              Code.TOO_LARGE,
+              "schedule '%s' takes %d bytes, but only %d fit; make its payload smaller, or raise mesh.replication.max-command-bytes"
+                  .formatted(name, definition.size(), peer.maxEventBytes())));
+    }
+    return Optional.empty();
+  }
+
+  /** Removes a schedule. If an answer was lost, the schedule counts as having existed. */
+  public CompletionStage<Boolean> remove(String name) {
+    return call(shardOf(name), Access.WRITE, to -> new Call.Remove(name, to))
+        .thenApply(it -> it.isRepeated() || ((Reply.Found) it.reply()).schedule().isPresent());
+  }
+
+  public CompletionStage<Overview> pause(String name, boolean paused) {
+    return find(name, Access.WRITE, to -> new Call.Pause(name, paused, to))
+        .thenApply(Optional::orElseThrow);
+  }
+
+  public CompletionStage<Optional<Overview>> read(String name) {
+    return find(name, Access.READ, to -> new Call.Read(name, to));
+  }
+
+  /** Asks each shard for about twice its share, so that the merged page is nearly always full. */
+  public CompletionStage<Reply.Page> list(String after, int limit) {
+    int share = Math.min(limit, 2 * limit / SHARDS + SHARDS);
+    return Stages.each(
+            IntStream.range(0, SHARDS).boxed().toList(),
+            shard ->
+                call(shard, Access.READ, to -> new Call.ReadPage(after, share, to))
+                    .thenApply(it -> (Reply.Page) it.reply()))
+        .thenApply(pages -> Reply.Page.merge(pages, limit));
+  }
+
+  /** Begins a run, and returns the id of its task once the ledger has the task. */
+  public CompletionStage<String> runNow(String name) {
+    Run run = Run.pending(now().toEpochMilli(), Run.MANUAL);
+    return find(name, Access.WRITE, to -> new Call.RunNow(name, run, to))
+        .thenCompose(found -> awaitRun(name, run, found, 1));
+  }
+
+  private CompletionStage<String> awaitRun(
+      String name, Run begun, Optional<Overview> found, int looks) {
+    String task = begun.taskId(name);
+    Optional<Run> run =
+        found.stream().flatMap(it -> it.runs().stream()).filter(begun::matches).findFirst();
+    if (run.isPresent() && run.get().outcome() != Run.Outcome.PENDING) {
+      return CompletableFuture.completedStage(submitted(name, run.get()));
+    } else if (run.isEmpty() || looks >= MAX_LOOKS) {
+      return CompletableFuture.failedStage(unknownRun(task));
+    }
+    return OpenCalls.get(system)
+        .after(
+            LOOK_PAUSE.multipliedBy(looks),
+            (why, uncertain) -> unknownRun(task),
+            () -> read(name).exceptionally(failure -> Optional.empty()))
+        .thenCompose(later -> awaitRun(name, begun, later, looks + 1));
+  }
+
+  private static String submitted(String name, Run run) {
+    if (run.outcome() == Run.Outcome.SKIPPED) {
+      throw new TasksException(
+          Code.CONFLICT,
+          "schedule '%s' skips overlapping runs, and the task of its last run has not ended; wait for that task, or cancel it"
+              .formatted(name));
+    } else if (run.outcome() == Run.Outcome.REFUSED) {
+      throw new TasksException(Code.INVALID, run.error());
+    }
+    return run.taskId(name);
+  }
+
+  private static TasksException unknownRun(String task) {
+    return new TasksException(
+        Code.UNAVAILABLE,
+        "the run has begun, but its outcome is not known yet; look for the task '%s' before you try again"
+            .formatted(task),
+        false);
+  }
+
+  private CompletionStage<Optional<Overview>> find(
+      String name, Access access, Function<ActorRef<Reply>, Call> call) {
+    return call(shardOf(name), access, call).thenApply(it -> ((Reply.Found) it.reply()).schedule());
+  }
+
+  private CompletionStage<ShardCalls.Answered> call(
+      int shard, Access access, Function<ActorRef<Reply>, Call> call) {
+    return connection
+        .map(it -> it.shards().call(shard, access, call))
+        .orElseGet(
+            () ->
+                CompletableFuture.failedStage(
+                    new TasksException(
+                        Code.UNAVAILABLE, "this peer is not ready; wait for Mesh.ready()")));
+  }
+}
