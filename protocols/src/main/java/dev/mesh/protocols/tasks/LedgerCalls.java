@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The calls from this peer's applications to the ledger. A call is sent to the ledger's leader.
+ * The calls from this peer's applications to one ledger. A call is sent to the ledger's leader.
  * Until the call is answered or its caller gives up, it is repeated every {@value
  * #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe.
- * Times are wall clock milliseconds.
+ * Times are milliseconds of a monotonic clock. {@link CallQueues} bounds the calls that wait.
  */
 public final class LedgerCalls {
   /**
@@ -24,8 +24,8 @@ public final class LedgerCalls {
    */
   private static final int MAX_UNDER_WAY = 2_048;
 
-  /** The maximum number of queued calls. */
-  private static final int MAX_WAITING = 100_000;
+  /** No further call is sent while the calls in flight have this many bytes. */
+  private static final long MAX_BYTES_UNDER_WAY = 8L << 20;
 
   private static final long REPEAT_AFTER_MILLIS = 3_000;
 
@@ -79,15 +79,34 @@ public final class LedgerCalls {
 
   private final List<Call> toRepeat = new ArrayList<>();
   private int underWay; // the number of calls in flight
+  private long bytesUnderWay;
+  private long queuedBytes;
   private long pausedUntil = Long.MIN_VALUE;
 
-  /** Adds a call. Returns false, and drops the call, if too many calls are queued. */
-  public boolean add(Call call) {
-    if (submissions.size() + urgent.size() >= MAX_WAITING) {
-      return false;
-    }
+  /** Queues a call. */
+  public void add(Call call) {
     (isUrgent(call) ? urgent : submissions).put(call.number(), call);
-    return true;
+    queuedBytes += bytesOf(call);
+  }
+
+  /** Returns the number of calls that are not sent yet. */
+  int queued() {
+    return submissions.size() + urgent.size();
+  }
+
+  /** Returns the size of the calls that are queued or in flight. */
+  long bytes() {
+    return queuedBytes + bytesUnderWay;
+  }
+
+  /** Returns the size of the payload, result or signal in a call. */
+  public static int bytesOf(Call call) {
+    if (call instanceof Call.Submit submit) {
+      return submit.content().length();
+    } else if (call instanceof Call.Signal signal) {
+      return signal.value().length();
+    }
+    return call instanceof Call.Finish finish ? finish.result().output().length() : 0;
   }
 
   /**
@@ -95,16 +114,17 @@ public final class LedgerCalls {
    * except the submission of a task without a parent. The id of a child task begins with its
    * parent's id and a colon.
    */
-  private static boolean isUrgent(Call call) {
+  static boolean isUrgent(Call call) {
     return !(call instanceof Call.Submit submit) || submit.id().contains(":");
   }
 
   /** Returns the calls to send to the leader now. */
   public List<Call> take(long now) {
     List<Call> next = new ArrayList<>(toRepeat);
+    next.removeIf(call -> !sent.containsKey(call.number()));
     toRepeat.clear();
     NavigableMap<Long, Call> from = nextQueue(now);
-    while (underWay < MAX_UNDER_WAY && !from.isEmpty()) {
+    while (underWay < MAX_UNDER_WAY && bytesUnderWay < MAX_BYTES_UNDER_WAY && !from.isEmpty()) {
       next.add(send(from.pollFirstEntry().getValue(), now));
       from = nextQueue(now);
     }
@@ -124,6 +144,8 @@ public final class LedgerCalls {
     Open open = new Open(call, now);
     sent.put(call.number(), open);
     underWay += open.inFlight ? 1 : 0;
+    queuedBytes -= bytesOf(call);
+    bytesUnderWay += bytesOf(call);
     return call;
   }
 
@@ -139,6 +161,7 @@ public final class LedgerCalls {
     } else if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
       forget(answer.call());
       submissions.put(answer.call(), open.call);
+      queuedBytes += bytesOf(open.call);
       pausedUntil = now + PAUSE_WHEN_FULL;
       return false;
     } else if (answer instanceof Answer.Refused it
@@ -185,8 +208,11 @@ public final class LedgerCalls {
   }
 
   private void landed(Open open) {
-    underWay -= open.inFlight ? 1 : 0;
-    open.inFlight = false;
+    if (open.inFlight) {
+      open.inFlight = false;
+      underWay--;
+      bytesUnderWay -= bytesOf(open.call);
+    }
   }
 
   private void forget(long number) {
@@ -199,8 +225,9 @@ public final class LedgerCalls {
   /** Drops a call whose caller has given up. */
   public void giveUp(long number) {
     forget(number);
-    submissions.remove(number);
-    urgent.remove(number);
+    Call queued =
+        submissions.containsKey(number) ? submissions.remove(number) : urgent.remove(number);
+    queuedBytes -= queued == null ? 0 : bytesOf(queued);
   }
 
   /** Repeats all open calls to the new leader. */

@@ -4,13 +4,11 @@ import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
- * A worker's {@link StandingBid} (its current offer to run tasks), and whether the ledger's leader
- * has received that bid.
+ * A worker's {@link StandingBid}: its current offer to run tasks.
  *
  * <p>A peer has one slot for each task that it can run at the same time. It also offers a queue, so
  * that short tasks arrive in batches. The queue holds as many tasks as the peer runs in {@value
@@ -23,23 +21,12 @@ final class Offer {
   /** A peer whose tasks usually take at least this long offers no queue. */
   private static final int LONG_MILLIS = 100;
 
-  /** A bid that the leader has not received is sent again after this time, in ms. */
-  private static final long REPEAT_AFTER_MILLIS = 1_000;
-
   private final int slots;
   private final PerformanceByKind performance = new PerformanceByKind();
   private StandingBid bid;
 
   /** A moving average of the time that a handler takes. */
   private double usualMillis = QUEUE_MILLIS;
-
-  /** The number of the latest bid that the leader has. */
-  private long received;
-
-  /** The number of the latest bid that was sent. */
-  private long sent;
-
-  private long sentAt;
 
   /**
    * @param slots the number of tasks that run at once
@@ -102,39 +89,7 @@ final class Offer {
     return Integer.highestOneBit(tasks);
   }
 
-  /** Returns whether this peer has room again after it was full in its latest report. */
-  boolean hasRoomAgain(int reportedHeld, int held) {
-    int room = bid.slots() + bid.queue();
-    return reportedHeld >= room && held < room;
-  }
-
-  /** Records the number of the latest bid that the leader has. */
-  void received(long number) {
-    received = number;
-  }
-
-  boolean isReceived() {
-    return received >= bid.number();
-  }
-
-  /** Forgets which bids were sent and received, because there is a new leader. */
-  void leaderChanged() {
-    received = 0;
-    sent = 0;
-  }
-
-  /** Returns whether the bid must be sent now. */
-  boolean isDue(long now) {
-    return !isReceived() && (sent < bid.number() || now - sentAt >= REPEAT_AFTER_MILLIS);
-  }
-
-  /** Returns the bid for the next report; empty if the leader has it. */
-  Optional<StandingBid> take(long now) {
-    if (isReceived()) {
-      return Optional.empty();
-    }
-    sent = bid.number();
-    sentAt = now;
-    return Optional.of(bid);
+  StandingBid bid() {
+    return bid;
   }
 }

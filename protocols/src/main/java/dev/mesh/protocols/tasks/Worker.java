@@ -6,98 +6,35 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
-import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * The tasks that the ledger has awarded (assigned) to this peer. The host runs their handlers in
+ * The tasks that the ledgers have awarded (assigned) to this peer. The host runs their handlers in
  * order, as many at once as the peer has slots. Each award runs at most once. Its result, and the
- * results of its steps, are kept until the ledger confirms them. Unconfirmed results are sent again
- * every {@value #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not
- * thread-safe. Times are wall clock milliseconds.
+ * results of its steps, are kept until its ledger confirms them. Unconfirmed results are sent again
+ * every second and after each change of leader. A pure state machine, not thread-safe. {@code now}
+ * is in milliseconds of a monotonic clock.
  *
- * <p>{@link Offer} decides how many tasks the peer asks for.
+ * <p>{@link Offer} decides how many tasks the peer asks for. Every ledger gets the same bid, and
+ * learns how many tasks the peer holds in all. If several ledgers fill the same free slot, they
+ * recall the tasks that wait.
  */
 public final class Worker {
-  /** A task that is held for this long is reported to the ledger. */
-  private static final long REPORT_AFTER_MILLIS = 100;
-
-  /**
-   * The time after which a task is reported again. The ledger may have answered the earlier report
-   * with an order to stop the run, and that order can be lost.
-   */
-  private static final long REPORT_AGAIN_AFTER_MILLIS = 3_000;
-
-  /** A result that the ledger has not confirmed is sent again after this time. */
-  private static final long REPEAT_AFTER_MILLIS = 1_000;
-
-  /** A task that this peer holds. */
-  private static final class Item {
-    final AwardedTask award;
-
-    /** The start of the run; 0 while the task waits for a slot. */
-    long startedAt;
-
-    Optional<String> progress = Optional.empty();
-    Optional<Result> result = Optional.empty();
-
-    /** The finished steps that the ledger has not stored yet, by name. */
-    final Map<String, Result> steps = new LinkedHashMap<>();
-
-    /**
-     * The time of the latest report of this task; before the first report, the time when the award
-     * arrived.
-     */
-    long reportedAt;
-
-    /** Whether the present state of the task was reported. */
-    boolean reported;
-
-    Item(AwardedTask award, long now) {
-      this.award = award;
-      this.reportedAt = now;
-    }
-
-    AwardId id() {
-      return new AwardId(award.id(), award.token());
-    }
-
-    long bytes() {
-      long sum = award.bytes();
-      for (Result step : steps.values()) {
-        sum += step.output().length();
-      }
-      return sum + result.map(it -> it.output().length()).orElse(0);
-    }
-
-    /**
-     * Returns the result if it can be reported now. A failed or suspended handler may run again, so
-     * its result is held back until the ledger has stored its steps.
-     */
-    Optional<Result> resultToReport() {
-      return result.filter(it -> it.outcome() == Outcome.SUCCESS || steps.isEmpty());
-    }
-
-    /** Returns whether the ledger still has to confirm a result. */
-    boolean hasUnconfirmed() {
-      return result.isPresent() || !steps.isEmpty();
-    }
-  }
-
   private final WorkerId id;
   private final long maxBytes;
   private final Offer offer;
-  private final Map<String, Item> items = new HashMap<>();
+  private final List<LedgerReports> ledgers;
+  private final Map<String, HeldTask> items = new HashMap<>();
 
   /** The awards that the host has not taken yet. */
   private List<AwardedTask> arrived = new ArrayList<>();
@@ -113,18 +50,6 @@ public final class Worker {
   private long latestStartAt;
   private boolean stopping;
 
-  /** The number of awards that the leader has sent, according to its latest orders. */
-  private long awardsSeen;
-
-  /** The number of held tasks in the latest report. */
-  private int reportedHeld;
-
-  // Collected for the next report.
-  private List<Result> newResults = new ArrayList<>();
-  private List<Running> newRunning = new ArrayList<>();
-  private List<Returned> newReturned = new ArrayList<>();
-  private boolean hasNewLoad;
-
   /** The number of tasks that were given back before they started. */
   private long moved;
 
@@ -132,11 +57,17 @@ public final class Worker {
    * @param slots the number of tasks that run at once
    * @param maxBytes the maximum size of the payloads and results that the peer holds; further tasks
    *     are returned
+   * @param ledgers the number of ledgers of the mesh
    */
-  public Worker(WorkerId id, int slots, long maxBytes) {
+  public Worker(WorkerId id, int slots, long maxBytes, int ledgers) {
     this.id = id;
     this.maxBytes = maxBytes;
     this.offer = new Offer(slots);
+    this.ledgers = Stream.generate(LedgerReports::new).limit(ledgers).toList();
+  }
+
+  public Worker(WorkerId id, int slots, long maxBytes) {
+    this(id, slots, maxBytes, 1);
   }
 
   /**
@@ -152,23 +83,21 @@ public final class Worker {
   // ---- orders
 
   /**
-   * Carries out the orders of the ledger's leader.
+   * Carries out the orders of a ledger's leader.
    *
    * @param withdraw a function that removes an award from the host's queue, or returns false if the
    *     run has already started
    * @return the runs to stop, because their results are no longer wanted
    */
-  public List<AwardId> receive(Orders orders, Predicate<AwardId> withdraw, long now) {
+  public List<AwardId> receive(int ledger, Orders orders, Predicate<AwardId> withdraw, long now) {
     List<AwardId> stop = new ArrayList<>();
     if (orders.incarnation() != id.incarnation()) {
       return stop; // these orders were meant for an earlier incarnation
-    } else if (orders.asksForBid()) {
-      awardsSeen = 0;
-    } else if (orders.awardsSent() > awardsSeen) { // otherwise these awards are late or duplicates
-      awardsSeen = orders.awardsSent();
-      orders.awards().forEach(award -> take(award, stop, now));
     }
-    offer.received(orders.bid());
+    LedgerReports reports = ledgers.get(ledger);
+    if (reports.receive(orders)) {
+      orders.awards().forEach(award -> take(award, reports, stop, now));
+    }
     orders.revoked().forEach(it -> find(it).ifPresent(item -> drop(item, stop)));
     orders.confirmed().forEach(it -> find(it).ifPresent(item -> drop(item, stop)));
     orders.stored().forEach(it -> find(it.run()).ifPresent(item -> stored(item, it.name())));
@@ -176,26 +105,30 @@ public final class Worker {
     return stop;
   }
 
-  private Optional<Item> find(AwardId award) {
+  public List<AwardId> receive(Orders orders, Predicate<AwardId> withdraw, long now) {
+    return receive(0, orders, withdraw, now);
+  }
+
+  private Optional<HeldTask> find(AwardId award) {
     return Optional.ofNullable(items.get(award.id()))
         .filter(item -> item.award.token() == award.token());
   }
 
-  private void take(AwardedTask award, List<AwardId> stop, long now) {
-    Item known = items.get(award.id());
+  private void take(AwardedTask award, LedgerReports ledger, List<AwardId> stop, long now) {
+    HeldTask known = items.get(award.id());
     if (known != null && known.award.token() >= award.token()) {
       if (known.award.token() == award.token()) {
-        addToReport(known, now); // the ledger has sent the award again, so it needs a report
+        known.report(now); // the ledger has sent the award again, so it needs a report
       }
     } else if (stopping) {
-      refuse(award, "the peer stops");
+      refuse(award, ledger, "the peer stops");
     } else if (bytes + award.bytes() > maxBytes) {
-      refuse(award, "the peer holds too many bytes of payloads and results");
+      refuse(award, ledger, "the peer holds too many bytes of payloads and results");
     } else {
       if (known != null) {
         drop(known, stop);
       }
-      Item item = new Item(award, now);
+      HeldTask item = new HeldTask(award, ledger, now);
       items.put(award.id(), item);
       arrived.add(award);
       held++;
@@ -203,11 +136,11 @@ public final class Worker {
     }
   }
 
-  private void refuse(AwardedTask award, String why) {
-    newReturned.add(new Returned(award.id(), award.token(), why));
+  private static void refuse(AwardedTask award, LedgerReports ledger, String why) {
+    ledger.add(new Returned(award.id(), award.token(), why));
   }
 
-  private void drop(Item item, List<AwardId> stop) {
+  private void drop(HeldTask item, List<AwardId> stop) {
     remove(item);
     if (item.result.isEmpty()) {
       if (arrived.remove(item.award)) {
@@ -218,26 +151,26 @@ public final class Worker {
     }
   }
 
-  private void remove(Item item) {
+  private void remove(HeldTask item) {
     items.remove(item.award.id());
     bytes -= item.bytes();
   }
 
-  private void stored(Item item, String step) {
+  private void stored(HeldTask item, String step) {
     Result confirmed = item.steps.remove(step);
     if (confirmed != null) {
       bytes -= confirmed.output().length();
-      item.resultToReport().ifPresent(newResults::add);
+      item.reportResult();
     }
   }
 
   /** Gives a task back to the ledger unless it has started. */
-  private void giveBack(Item item, Predicate<AwardId> withdraw) {
+  private void giveBack(HeldTask item, Predicate<AwardId> withdraw) {
     if (item.result.isEmpty() && withdraw.test(item.id())) {
       remove(item);
       held--;
       moved++;
-      refuse(item.award, "the peer's slots were busy");
+      refuse(item.award, item.ledger, "the peer's slots were busy");
     }
   }
 
@@ -251,10 +184,10 @@ public final class Worker {
     stopping = true;
     offer.close();
     List<AwardId> stop = new ArrayList<>();
-    for (Item item : List.copyOf(items.values())) {
+    for (HeldTask item : List.copyOf(items.values())) {
       if (item.result.isEmpty()) {
         drop(item, stop);
-        refuse(item.award, "the peer stops");
+        refuse(item.award, item.ledger, "the peer stops");
       }
     }
     return stop;
@@ -272,14 +205,22 @@ public final class Worker {
     return taken;
   }
 
-  /** Records that a handler has started. */
   public void started(AwardId run, long now) {
+    started(run, now, now);
+  }
+
+  /**
+   * Records that a handler has started.
+   *
+   * @param startedAt the start in mesh time, which users see
+   */
+  public void started(AwardId run, long startedAt, long now) {
     running.add(run);
     latestStartAt = now;
     find(run)
         .ifPresent(
             item -> {
-              item.startedAt = now;
+              item.startedAt = startedAt;
               item.reported = false;
             });
   }
@@ -302,7 +243,7 @@ public final class Worker {
               item.steps.put(step.name(), result);
               item.reportedAt = now;
               bytes += result.output().length();
-              newResults.add(result);
+              item.ledger.add(result);
             });
   }
 
@@ -323,7 +264,7 @@ public final class Worker {
               item.result =
                   Optional.of(new Result(run.id(), run.token(), item.startedAt, outcome, output));
               item.reportedAt = now;
-              item.resultToReport().ifPresent(newResults::add);
+              item.reportResult();
             });
   }
 
@@ -339,17 +280,6 @@ public final class Worker {
 
   // ---- reports
 
-  private void addToReport(Item item, long now) {
-    item.reportedAt = now;
-    item.reported = true;
-    newResults.addAll(item.steps.values());
-    item.resultToReport().ifPresent(newResults::add);
-    if (item.result.isEmpty()) {
-      newRunning.add(
-          new Running(item.award.id(), item.award.token(), item.startedAt, item.progress));
-    }
-  }
-
   /**
    * Repeats results that the ledger has not confirmed, and reports tasks that take long. Call it
    * about ten times a second while the worker is not idle, and now and then otherwise.
@@ -359,51 +289,32 @@ public final class Worker {
       offer.slotsBusyFor(now - latestStartAt);
     }
     offer.refresh(now);
-    hasNewLoad = reportedHeld != held;
-    for (Item item : items.values()) {
-      long silence = now - item.reportedAt;
-      if (item.hasUnconfirmed() ? silence >= REPEAT_AFTER_MILLIS : isReportDue(item, silence)) {
-        addToReport(item, now);
+    ledgers.forEach(ledger -> ledger.compareLoad(held));
+    for (HeldTask item : items.values()) {
+      if (item.isReportDue(now)) {
+        item.report(now);
       }
     }
   }
 
-  private static boolean isReportDue(Item item, long silence) {
-    return silence >= (item.reported ? REPORT_AGAIN_AFTER_MILLIS : REPORT_AFTER_MILLIS);
+  /** Reports everything to the new leader of a ledger. */
+  public void leaderChanged(int ledger, long now) {
+    LedgerReports reports = ledgers.get(ledger);
+    reports.leaderChanged();
+    items.values().stream().filter(it -> it.ledger == reports).forEach(it -> it.report(now));
   }
 
-  /** Reports everything to the new leader of the ledger. */
   public void leaderChanged(long now) {
-    awardsSeen = 0;
-    reportedHeld = 0;
-    hasNewLoad = false;
-    offer.leaderChanged();
-    newResults.clear();
-    newRunning.clear();
-    items.values().forEach(item -> addToReport(item, now));
+    leaderChanged(0, now);
   }
 
-  /** Returns the next report to the ledger's leader, if there is news. */
+  /** Returns the next report to the leader of a ledger, if there is news. */
+  public Optional<WorkerReport> report(int ledger, long now) {
+    return ledgers.get(ledger).take(id, offer.bid(), held, now);
+  }
+
   public Optional<WorkerReport> report(long now) {
-    boolean hasNews =
-        hasNewLoad
-            || offer.hasRoomAgain(reportedHeld, held)
-            || offer.isDue(now)
-            || !newResults.isEmpty()
-            || !newRunning.isEmpty()
-            || !newReturned.isEmpty();
-    if (!hasNews) {
-      return Optional.empty();
-    }
-    WorkerReport report =
-        new WorkerReport(
-            id, offer.take(now), held, awardsSeen, newResults, newRunning, newReturned);
-    reportedHeld = held;
-    hasNewLoad = false;
-    newResults = new ArrayList<>();
-    newRunning = new ArrayList<>();
-    newReturned = new ArrayList<>();
-    return Optional.of(report);
+    return report(0, now);
   }
 
   // ---- statistics
@@ -425,10 +336,10 @@ public final class Worker {
   }
 
   /**
-   * Returns whether {@link #tick} has nothing to do: this peer holds no task, and the ledger knows
+   * Returns whether {@link #tick} has nothing to do: this peer holds no task, and all ledgers know
    * its bid.
    */
   public boolean isIdle() {
-    return items.isEmpty() && offer.isReceived() && reportedHeld == 0;
+    return items.isEmpty() && ledgers.stream().allMatch(it -> it.isIdle(offer.bid()));
   }
 }

@@ -11,7 +11,6 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the calls that a peer's applications make to the task ledger. */
@@ -24,14 +23,6 @@ class LedgerCallsTest {
 
   private List<Long> take(long now) {
     return calls.take(now).stream().map(Call::number).toList();
-  }
-
-  @Test
-  void refusesACallWhenTooManyWait() {
-    assertTrue(LongStream.range(0, 100_000).allMatch(number -> calls.add(get(number))));
-    assertFalse(calls.add(get(100_000)));
-    assertFalse(take(0).isEmpty());
-    assertTrue(calls.add(get(100_000)));
   }
 
   @Test

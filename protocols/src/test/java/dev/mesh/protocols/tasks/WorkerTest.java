@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 class WorkerTest {
   private static final WorkerId SELF = new WorkerId(new PeerId("a"), 1);
-  private final Worker worker = new Worker(SELF, 1, 10_000);
+  private final Worker worker = new Worker(SELF, 1, 10_000, 1);
 
   /** The awards (tasks assigned to this worker) that the handlers have not started. */
   private final Set<AwardId> queue = new HashSet<>();
@@ -67,14 +67,14 @@ class WorkerTest {
             List.of(),
             List.of(),
             recalled);
-    return worker.receive(orders, queue::remove, 0);
+    return worker.receive(0, orders, queue::remove, 0);
   }
 
   /** Hands all new awards to the handlers, and starts one. */
   private void start(String id, long token) {
     worker.takeAwards().forEach(it -> queue.add(new AwardId(it.id(), it.token())));
     assertTrue(queue.remove(new AwardId(id, token)));
-    worker.started(new AwardId(id, token), 1);
+    worker.started(new AwardId(id, token), 1, 1);
   }
 
   private void order(AwardedTask... awards) {
@@ -114,6 +114,7 @@ class WorkerTest {
   private void confirmStep(AwardId run, String step) {
     List<StepId> stored = List.of(new StepId(run, step));
     worker.receive(
+        0,
         new Orders(
             SELF.incarnation(), ordered, 1, List.of(), List.of(), stored, List.of(), List.of()),
         queue::remove,
@@ -134,7 +135,7 @@ class WorkerTest {
 
   private List<Outcome> reportedOutcomes(long now) {
     worker.tick(now);
-    return worker.report(now).stream()
+    return worker.report(0, now).stream()
         .flatMap(report -> report.results().stream())
         .map(WorkerReport.Result::outcome)
         .toList();
@@ -145,6 +146,7 @@ class WorkerTest {
     long before = SELF.incarnation() - 1;
     List<AwardedTask> awards = List.of(award("x", 1));
     worker.receive(
+        0,
         new Orders(before, 5, 9, awards, List.of(), List.of(), List.of(), List.of()),
         queue::remove,
         0);
@@ -157,11 +159,11 @@ class WorkerTest {
     order(award("x", 1));
     start("x", 1);
     worker.tick(100);
-    assertEquals(1, worker.report(100).orElseThrow().running().size());
+    assertEquals(1, worker.report(0, 100).orElseThrow().running().size());
     worker.tick(200);
-    assertEquals(List.of(), worker.report(200).orElseThrow().running());
+    assertEquals(List.of(), worker.report(0, 200).orElseThrow().running());
     worker.tick(3_200);
-    assertEquals(1, worker.report(3_200).orElseThrow().running().size());
+    assertEquals(1, worker.report(0, 3_200).orElseThrow().running().size());
   }
 
   @Test
@@ -169,16 +171,16 @@ class WorkerTest {
     order(award("x", 1));
     start("x", 1);
     worker.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 0, 0);
-    assertEquals(1, worker.report(0).orElseThrow().results().size());
+    assertEquals(1, worker.report(0, 0).orElseThrow().results().size());
     worker.tick(1_000);
-    assertEquals(1, worker.report(1_000).orElseThrow().results().size());
-    worker.leaderChanged(1_001);
-    WorkerReport repeated = worker.report(1_001).orElseThrow();
+    assertEquals(1, worker.report(0, 1_000).orElseThrow().results().size());
+    worker.leaderChanged(0, 1_001);
+    WorkerReport repeated = worker.report(0, 1_001).orElseThrow();
     assertEquals(1, repeated.results().size());
     knownBid = repeated.bid().orElseThrow().number();
     order(List.of(), List.of(new AwardId("x", 1)), List.of());
     worker.tick(3_000);
-    assertTrue(worker.report(3_000).filter(it -> !it.results().isEmpty()).isEmpty());
+    assertTrue(worker.report(0, 3_000).filter(it -> !it.results().isEmpty()).isEmpty());
     assertTrue(worker.isIdle());
   }
 
@@ -194,7 +196,7 @@ class WorkerTest {
     order(award("x", 1), award("y", 2));
     start("x", 1);
     order(List.of(), List.of(), List.of(new AwardId("x", 1), new AwardId("y", 2)));
-    WorkerReport report = worker.report(0).orElseThrow();
+    WorkerReport report = worker.report(0, 0).orElseThrow();
     assertEquals(List.of("y"), report.returned().stream().map(it -> it.id()).toList());
   }
 
@@ -204,7 +206,7 @@ class WorkerTest {
     start("x", 1);
     assertEquals(Set.of(new AwardId("x", 1), new AwardId("y", 2)), Set.copyOf(worker.giveBack()));
     order(award("z", 3));
-    WorkerReport report = worker.report(0).orElseThrow();
+    WorkerReport report = worker.report(0, 0).orElseThrow();
     assertEquals(
         List.of("x", "y", "z"), report.returned().stream().map(it -> it.id()).sorted().toList());
   }
@@ -213,19 +215,19 @@ class WorkerTest {
   void returnsTasksToTheNewLeaderIfTheOldOneWasNotTold() {
     order(award("x", 1));
     worker.giveBack();
-    worker.leaderChanged(0);
-    WorkerReport report = worker.report(0).orElseThrow();
+    worker.leaderChanged(0, 0);
+    WorkerReport report = worker.report(0, 0).orElseThrow();
     assertEquals(List.of("x"), report.returned().stream().map(it -> it.id()).toList());
   }
 
   @Test
   void aStoppingPeerOffersNoSlotsAtOnce() {
     worker.offer(Set.of("work"), Set.of(), true, 1);
-    assertEquals(1, worker.report(0).flatMap(WorkerReport::bid).orElseThrow().slots());
+    assertEquals(1, worker.report(0, 0).flatMap(WorkerReport::bid).orElseThrow().slots());
     worker.giveBack();
-    assertEquals(0, worker.report(1).flatMap(WorkerReport::bid).orElseThrow().slots());
+    assertEquals(0, worker.report(0, 1).flatMap(WorkerReport::bid).orElseThrow().slots());
     worker.offer(Set.of("work"), Set.of(), true, 0.5);
-    assertEquals(0, worker.report(2).flatMap(WorkerReport::bid).orElseThrow().slots());
+    assertEquals(0, worker.report(0, 2).flatMap(WorkerReport::bid).orElseThrow().slots());
   }
 
   @Test
@@ -247,17 +249,17 @@ class WorkerTest {
 
   private int offeredQueue() {
     worker.offer(Set.of("work"), Set.of(), true, 1);
-    worker.leaderChanged(0);
-    return worker.report(0).flatMap(WorkerReport::bid).orElseThrow().queue();
+    worker.leaderChanged(0, 0);
+    return worker.report(0, 0).flatMap(WorkerReport::bid).orElseThrow().queue();
   }
 
   @Test
   void reportsThatItHasRoomAgainAfterItWasFull() {
     order(award("x", 1), award("y", 2));
     start("x", 1);
-    worker.report(0);
+    worker.report(0, 0);
     worker.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 0, 0);
-    assertEquals(Optional.of(1), worker.report(0).map(WorkerReport::held));
+    assertEquals(Optional.of(1), worker.report(0, 0).map(WorkerReport::held));
   }
 
   private void run(String id, Outcome outcome, long millis) {
@@ -270,7 +272,7 @@ class WorkerTest {
   private WorkerReport.StandingBid bidAt(long now) {
     worker.tick(now);
     BinaryWriter out = new BinaryWriter(256);
-    TaskCodec.write(worker.report(now).orElseThrow(), out);
+    TaskCodec.write(worker.report(0, now).orElseThrow(), out);
     return TaskCodec.readReport(new BinaryReader(out.done())).bid().orElseThrow();
   }
 
@@ -296,8 +298,36 @@ class WorkerTest {
   void withdrawsItsQueueWhileLongRunsTakeAllSlots() {
     order(award("endless", 1));
     start("endless", 1);
-    worker.leaderChanged(1);
+    worker.leaderChanged(0, 1);
     assertEquals(1, bidAt(50).queue());
     assertEquals(0, bidAt(200).queue());
+  }
+
+  @Test
+  void reportsATaskToItsOwnLedgerAndItsWholeLoadToEveryLedger() {
+    Worker shared = new Worker(SELF, 1, 10_000, 2);
+    List<AwardedTask> awards = List.of(award("x", 1), award("y", 2));
+    shared.receive(1, orders(awards), queue::remove, 0);
+    shared.receive(0, orders(List.of()), queue::remove, 0);
+    shared.tick(0);
+    assertEquals(2, shared.report(0, 0).orElseThrow().held());
+
+    shared.started(new AwardId("x", 1), 1_700_000_000_000L, 5);
+    shared.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 1, 6);
+    WorkerReport hasRoomAgain = shared.report(0, 6).orElseThrow();
+    assertEquals(1, hasRoomAgain.held());
+    assertEquals(List.of(), hasRoomAgain.results());
+    assertEquals(0, hasRoomAgain.awardsSeen());
+    assertEquals(
+        1_700_000_000_000L, shared.report(1, 6).orElseThrow().results().get(0).startedAt());
+
+    shared.leaderChanged(0, 7);
+    assertEquals(List.of(), shared.report(0, 7).orElseThrow().running());
+    assertEquals(Optional.empty(), shared.report(1, 7));
+  }
+
+  private static Orders orders(List<AwardedTask> awards) {
+    return new Orders(
+        SELF.incarnation(), awards.size(), 1, awards, List.of(), List.of(), List.of(), List.of());
   }
 }
