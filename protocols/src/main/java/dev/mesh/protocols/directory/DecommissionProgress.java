@@ -81,8 +81,9 @@ public final class DecommissionProgress {
   }
 
   private boolean canBeReplaced(GroupId group, Membership members) {
-    return ReplicaPlacement.of(group, Ring.of(directory.ringZones())).stream()
-        .anyMatch(peer -> !members.isVoter(peer) && reachable.contains(peer));
+    return new ReplicaPlan(directory, reachable, Set.of(), 1)
+        .targetReplicas(group).stream()
+            .anyMatch(peer -> !members.isVoter(peer) && reachable.contains(peer));
   }
 
   private boolean hasQuorum(Collection<PeerId> voters) {

@@ -185,10 +185,13 @@ public record Diagnosis(
               listed(leaderless) + " no leader, so writes fail there",
               remedy(leaderless, answering, "wait a few seconds for the election")));
     }
-    int wanted = ReplicaPlacement.replicationFactor(directory.ringZones().size());
+    int peers = directory.ringZones().size();
     List<GroupCheck> incomplete =
         groups.stream()
-            .filter(it -> it.leader().isPresent() && it.upToDate().size() < wanted)
+            .filter(
+                it ->
+                    it.leader().isPresent()
+                        && it.upToDate().size() < directory.replicasOf(it.group(), peers))
             .toList();
     if (!incomplete.isEmpty()) {
       problems.add(

@@ -25,13 +25,15 @@ import java.util.TreeMap;
  *     group
  * @param groups all groups by number
  * @param levels the feature level of the mesh, and the builds of the registered peers
+ * @param ledgerReplicas the number of replicas of each task ledger, if the mesh has enough peers
  */
 public record Directory(
     long version,
     int slicedGroups,
     SortedMap<PeerId, PeerEntry> peers,
     SortedMap<GroupId, GroupEntry> groups,
-    FeatureLevels levels) {
+    FeatureLevels levels,
+    int ledgerReplicas) {
   /** The directory before the mesh is founded. */
   public static final Directory EMPTY =
       new Directory(0, 0, Collections.emptySortedMap(), Collections.emptySortedMap());
@@ -39,6 +41,16 @@ public record Directory(
   public Directory {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
+  }
+
+  /** Creates a directory whose ledgers have as many replicas as the other groups. */
+  public Directory(
+      long version,
+      int slicedGroups,
+      SortedMap<PeerId, PeerEntry> peers,
+      SortedMap<GroupId, GroupEntry> groups,
+      FeatureLevels levels) {
+    this(version, slicedGroups, peers, groups, levels, ReplicaPlacement.FULL);
   }
 
   /** Creates a directory at the base level. */
@@ -97,17 +109,42 @@ public record Directory(
    */
   public static final String WITNESS_ZONE = "witness";
 
-  /** The name of the group that keeps the tasks. Applications cannot use it. */
+  /** The name of each group that keeps tasks. Applications cannot use it. */
   public static final String LEDGER = "$tasks";
 
-  /** Returns the group that keeps the tasks. Its number comes after the sliced groups. */
+  /** Returns the group of ledger 0. Its number comes after the sliced groups. */
   public GroupId ledger() {
     return new GroupId(slicedGroups + 1);
   }
 
+  /** Returns the groups of all ledgers, by ledger number. They never change after the founding. */
+  public List<GroupId> ledgers() {
+    return groups.keySet().stream().filter(this::isLedger).toList();
+  }
+
+  private boolean isLedger(GroupId group) {
+    GroupEntry entry = groups.get(group);
+    return entry != null && entry.name().equals(LEDGER);
+  }
+
+  /** Returns the number of replicas that a group should have among {@code peers} peers. */
+  int replicasOf(GroupId group, int peers) {
+    int usual = ReplicaPlacement.replicationFactor(peers);
+    return isLedger(group) ? Math.min(usual, ledgerReplicas) : usual;
+  }
+
+  /** Returns the next version of this directory, with these contents. */
+  public Directory next(
+      SortedMap<PeerId, PeerEntry> newPeers,
+      SortedMap<GroupId, GroupEntry> newGroups,
+      FeatureLevels newLevels) {
+    return new Directory(version + 1, slicedGroups, newPeers, newGroups, newLevels, ledgerReplicas);
+  }
+
   /** Returns this directory for a mesh that is founded or restored at a feature level. */
   public Directory startingAt(int level) {
-    return new Directory(version, slicedGroups, peers, groups, FeatureLevels.at(level));
+    return new Directory(
+        version, slicedGroups, peers, groups, FeatureLevels.at(level), ledgerReplicas);
   }
 
   public boolean isFounded() {
@@ -147,7 +184,7 @@ public record Directory(
               isEmpty ? Membership.of(group.members().voters()) : members,
               group.membersIndex());
         });
-    return new Directory(version, slicedGroups, left, held, levels);
+    return new Directory(version, slicedGroups, left, held, levels, ledgerReplicas);
   }
 
   /**

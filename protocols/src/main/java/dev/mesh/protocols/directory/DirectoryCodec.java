@@ -16,7 +16,8 @@ import java.util.TreeMap;
 /**
  * Reads and writes the binary form of a {@link Directory}: the format version (1 byte), the fields
  * in order, and for peers and groups a count followed by the entries in the order of their keys.
- * The feature levels come last, and are left out while they are {@link FeatureLevels#BASE}.
+ * The feature levels and the replicas of a ledger come last, and are left out from the end while
+ * they have their usual values.
  */
 final class DirectoryCodec {
   private static final int FORMAT = 1;
@@ -35,8 +36,12 @@ final class DirectoryCodec {
     directory.peers().forEach((id, peer) -> write(id, peer, out));
     out.i32(directory.groups().size());
     directory.groups().forEach((id, group) -> write(id, group, out));
-    if (!directory.levels().equals(FeatureLevels.BASE)) {
+    boolean hasSmallLedgers = directory.ledgerReplicas() != ReplicaPlacement.FULL;
+    if (hasSmallLedgers || !directory.levels().equals(FeatureLevels.BASE)) {
       directory.levels().writeTo(out);
+    }
+    if (hasSmallLedgers) {
+      out.u8(directory.ledgerReplicas());
     }
     return out.done();
   }
@@ -67,7 +72,8 @@ final class DirectoryCodec {
               .formatted(format, FORMAT));
     }
     try {
-      Directory directory = new Directory(in.i64(), in.i32(), peers(in), groups(in), levels(in));
+      Directory directory =
+          new Directory(in.i64(), in.i32(), peers(in), groups(in), levels(in), ledgerReplicas(in));
       in.end();
       return directory;
     } catch (IllegalArgumentException e) {
@@ -102,6 +108,14 @@ final class DirectoryCodec {
       groups.put(id, new GroupEntry(name, members, in.i64()));
     }
     return groups;
+  }
+
+  private static int ledgerReplicas(BinaryReader in) {
+    int replicas = in.hasMore() ? in.u8() : ReplicaPlacement.FULL;
+    if (!LedgerChoice.REPLICAS.contains(replicas)) {
+      throw new MalformedException("the directory has ledgers of %d replicas".formatted(replicas));
+    }
+    return replicas;
   }
 
   private static FeatureLevels levels(BinaryReader in) {

@@ -11,11 +11,11 @@ import java.util.List;
  * <p>A group has 5 replicas in a mesh of 5 or more peers, 3 in a mesh of 3 or 4, and otherwise one
  * on each peer. Therefore, in a mesh of up to 6 peers, any majority of the peers holds a majority
  * of every group's replicas. With 3 replicas on 5 peers, 3 in 10 groups would stop when 2 peers
- * fail together.
+ * fail together. The ledgers of a mesh that has several are placed by {@link LedgerPlacement}.
  */
 public final class ReplicaPlacement {
-  private static final int SMALL = 3;
-  private static final int FULL = 5;
+  static final int SMALL = 3;
+  static final int FULL = 5;
 
   private ReplicaPlacement() {}
 

@@ -27,10 +27,10 @@ import java.util.stream.Collectors;
  * <p>The rules, and where they are:
  *
  * <ul>
- *   <li><b>Which peers should hold a group</b> ({@link #targetReplicas}): the {@link Ring} decides.
- *       A lost peer (unreachable for a long time) keeps its replica until another peer can take the
- *       replica over, so that any majority of the registered peers has all data. A short absence
- *       moves nothing.
+ *   <li><b>Which peers should hold a group</b> ({@link #targetReplicas}): the {@link Ring} or the
+ *       {@link LedgerPlacement} decides. A lost peer (unreachable for a long time) keeps its
+ *       replica until another peer can take the replica over, so that any majority of the
+ *       registered peers has all data. A short absence moves nothing.
  *   <li><b>Copy first, then remove</b> ({@code step}). A move does not reduce the number of copies,
  *       with one exception: a leaving peer does not wait for a target peer that is unreachable.
  *   <li><b>One change at a time</b> in each group, and a limited number of concurrent copy
@@ -53,6 +53,7 @@ public final class ReplicaPlan {
   /** The peers that should hold replicas but are lost. */
   private final Ring lostRing;
 
+  private final Map<GroupId, List<PeerId>> ledgers;
   private final Set<PeerId> reachable;
   private final Set<PeerId> lost;
   private final int maxCopies;
@@ -83,6 +84,7 @@ public final class ReplicaPlan {
     missing.keySet().retainAll(lost);
     this.ring = Ring.of(present);
     this.lostRing = Ring.of(missing);
+    this.ledgers = LedgerPlacement.of(directory, ring);
   }
 
   /**
@@ -91,18 +93,9 @@ public final class ReplicaPlan {
    * lost peers fill the remaining places, current voters first.
    */
   public List<PeerId> targetReplicas(GroupId group) {
-    int count = ReplicaPlacement.replicationFactor(ring.peers().size() + lostRing.peers().size());
-    // Between exactly two zones, the witness breaks the tie, so it keeps its place on the ring.
-    long zones =
-        directory.ringZones().values().stream()
-            .filter(it -> !it.equals(Directory.WITNESS_ZONE))
-            .distinct()
-            .count();
+    int count = directory.replicasOf(group, ring.peers().size() + lostRing.peers().size());
     List<PeerId> target =
-        ring.successors(group.toString(), zones == 2 ? count : ring.peers().size()).stream()
-            .sorted(Comparator.comparing(this::isWitness))
-            .limit(count)
-            .collect(Collectors.toCollection(ArrayList::new));
+        new ArrayList<>(ledgers.containsKey(group) ? ledgers.get(group) : onRing(group, count));
     GroupEntry entry = directory.groups().get(group);
     lostRing
         .clockwise(group.toString())
@@ -110,6 +103,19 @@ public final class ReplicaPlan {
         .limit(count - target.size())
         .forEach(target::add);
     return target;
+  }
+
+  private List<PeerId> onRing(GroupId group, int count) {
+    // Between exactly two zones, the witness breaks the tie, so it keeps its place on the ring.
+    long zones =
+        directory.ringZones().values().stream()
+            .filter(it -> !it.equals(Directory.WITNESS_ZONE))
+            .distinct()
+            .count();
+    return ring.successors(group.toString(), zones == 2 ? count : ring.peers().size()).stream()
+        .sorted(Comparator.comparing(this::isWitness))
+        .limit(count)
+        .toList();
   }
 
   /**

@@ -84,7 +84,13 @@ final class DirectoryRules {
               .formatted(first.peers().size(), first.slicedGroups(), first.groups().keySet()));
     }
     return done(
-        new Directory(1, first.slicedGroups(), first.peers(), first.groups(), first.levels()));
+        new Directory(
+            1,
+            first.slicedGroups(),
+            first.peers(),
+            first.groups(),
+            first.levels(),
+            first.ledgerReplicas()));
   }
 
   private static boolean isValidStart(Directory first) {
@@ -283,15 +289,13 @@ final class DirectoryRules {
   private static Outcome put(FeatureLevels levels, Directory now) {
     return levels.equals(now.levels())
         ? done(now)
-        : done(
-            new Directory(
-                now.version() + 1, now.slicedGroups(), now.peers(), now.groups(), levels));
+        : done(now.next(now.peers(), now.groups(), levels));
   }
 
   private static Directory next(
       Directory now, SortedMap<PeerId, PeerEntry> peers, SortedMap<GroupId, GroupEntry> groups) {
     FeatureLevels levels = now.levels().withPeers(peers.keySet());
-    return new Directory(now.version() + 1, now.slicedGroups(), peers, groups, levels);
+    return now.next(peers, groups, levels);
   }
 
   private static Outcome done(Directory directory) {
