@@ -7,7 +7,7 @@ import dev.mesh.groups.link.LinkFuzzer;
 import dev.mesh.http.HttpFuzzer;
 import dev.mesh.http.wire.ConnectionFuzzer;
 import dev.mesh.peer.protocols.WireFuzzer;
-import dev.mesh.task.service.ServiceFuzzer;
+import dev.mesh.task.actor.ServiceFuzzer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

@@ -69,7 +69,7 @@ final class ReplicaOpener {
             new RaftReplica.Storage(log, machine, recovered.machine()),
             transport(group, held.incarnation()),
             local,
-            environment.machines().leaderService(name, machine),
+            environment.machines().leaderService(group, name, machine),
             statusListener),
         environment.settings());
   }

@@ -35,7 +35,7 @@ public interface StateMachineFactory {
    * Returns the service that runs while the replica is the leader; empty if the group has no such
    * service.
    */
-  default Optional<LeaderService> leaderService(String name, StateMachine machine) {
+  default Optional<LeaderService> leaderService(GroupId group, String name, StateMachine machine) {
     return Optional.empty();
   }
 }

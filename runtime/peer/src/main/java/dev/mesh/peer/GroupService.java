@@ -35,6 +35,7 @@ import dev.mesh.protocols.directory.BuildReporter;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.InitialDirectory;
+import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.ClusterView;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.discovery.FoundedMesh;
@@ -124,7 +125,9 @@ final class GroupService {
    *     mesh, or if this build does not support the mesh's feature level
    */
   void start(ActorContext<?> guardian) {
-    Directory latest = metadata.directory().orElseGet(this::initialDirectory);
+    Optional<Directory> stored = metadata.directory();
+    Directory latest = stored.orElseGet(this::initialDirectory);
+    stored.ifPresent(this::checkLedgers);
     checkNumberOfGroups(latest);
     checkLevel(latest);
     Directory known = latest.afterLossOf(mesh.forgotten());
@@ -229,12 +232,20 @@ final class GroupService {
     return new ReplicaBalancer.Environment(
         peer.id(),
         this::canBalance,
-        state::directory,
+        this::directoryToBalance,
         this::clusterMembers,
         this::heldMembers,
         admin,
         this::propose,
         () -> System.nanoTime() / 1_000_000);
+  }
+
+  /**
+   * Returns the directory; before the founding, the one that this peer would found the mesh with.
+   */
+  private Directory directoryToBalance() {
+    Directory known = state.directory();
+    return known.isFounded() ? known : settings.replication().ledgers().applyTo(known);
   }
 
   /**
@@ -339,6 +350,7 @@ final class GroupService {
    */
   private void updateDirectory(Directory latest) {
     checkNumberOfGroups(latest);
+    checkLedgers(latest);
     checkLevel(latest);
     metadata.save(latest);
     Directory remaining = latest.afterLossOf(mesh.forgotten());
@@ -389,6 +401,19 @@ final class GroupService {
       throw new IllegalStateException(
           "mesh.replication.groups = %d at this peer, but the mesh was founded with %d; set it to %d"
               .formatted(here, inTheMesh, inTheMesh));
+    }
+  }
+
+  /**
+   * Checks a founded or restored directory. Only the replicas of a restored one may still change.
+   */
+  private void checkLedgers(Directory directory) {
+    LedgerChoice here = settings.replication().ledgers();
+    Optional<String> objection =
+        (directory.isFounded() ? here : new LedgerChoice(here.count(), LedgerChoice.ANY))
+            .objection(directory);
+    if (objection.isPresent()) {
+      throw new IllegalStateException(objection.get());
     }
   }
 

@@ -81,6 +81,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
 
   private record ClockSettled() implements Command {}
 
+  private record TasksStarted() implements Command {}
+
   private record PeerFailed(PeerId peer, long incarnation) implements Command {}
 
   private record DirectoryChanged() implements Command {}
@@ -115,6 +117,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private Optional<Leave> leaving = Optional.empty();
   private Verdict verdict = Verdict.NOT_JUDGED;
   private boolean up;
+  private boolean tasksStarted;
   private boolean serving;
 
   static Behavior<Command> create(Environment environment) {
@@ -179,6 +182,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .onMessage(Retire.class, this::onRetire)
         .onMessage(IsUp.class, this::onUp)
         .onMessage(ClockSettled.class, settled -> serveIfReady())
+        .onMessage(TasksStarted.class, this::onTasksStarted)
         .onMessage(PeerFailed.class, this::onPeerFailed)
         .onMessage(DirectoryChanged.class, this::onDirectoryChanged)
         .onMessage(LedgerAnswers.class, this::onLedgerAnswers)
@@ -317,9 +321,18 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     return serveIfReady();
   }
 
+  private Behavior<Command> onTasksStarted(TasksStarted started) {
+    tasksStarted = true;
+    return serveIfReady();
+  }
+
   private Behavior<Command> serveIfReady() {
     boolean knowsTime = MeshClock.get(getContext().getSystem()).isSettled();
-    if (up && verdict.writable() && state.directory().isFounded() && knowsTime && !serving) {
+    if (state.directory().isFounded() && knowsTime) {
+      ActorRef<Command> self = getContext().getSelf();
+      tasks.ifPresent(it -> it.startActors(getContext(), () -> self.tell(new TasksStarted())));
+    }
+    if (up && verdict.writable() && tasksStarted && !serving) {
       serving = true;
       serve();
       condition.onServing();

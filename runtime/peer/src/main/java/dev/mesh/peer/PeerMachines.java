@@ -63,9 +63,9 @@ final class PeerMachines implements StateMachineFactory {
   }
 
   @Override
-  public Optional<LeaderService> leaderService(String name, StateMachine machine) {
+  public Optional<LeaderService> leaderService(GroupId group, String name, StateMachine machine) {
     return name.equals(Directory.LEDGER)
-        ? Optional.of(tasks.leaderService((TaskMachine) machine))
+        ? Optional.of(tasks.leaderService(group, (TaskMachine) machine))
         : Optional.empty();
   }
 

@@ -38,13 +38,13 @@ final class ReplicaHost implements ReplicaManager.Host {
   public void onStatus(GroupStatus status) {
     Optional<GroupStatus> before = peer.state().group(status.group());
     peer.updates().publish(new ReplicaChanged(status));
-    tasks.onStatus(status);
     commits.onReplicaChanged(status.group());
     boolean sameLeader =
         before
             .filter(it -> it.term() == status.term() && it.leader().equals(status.leader()))
             .isPresent();
     if (!sameLeader) {
+      tasks.onLeaderChanged(status);
       status
           .leader()
           .map(leader -> new MeshEvent.LeaderChanged(status.group(), status.term(), leader))
@@ -56,6 +56,7 @@ final class ReplicaHost implements ReplicaManager.Host {
   @Override
   public void onReplicaGone(GroupId group) {
     peer.updates().publish(new ReplicaRemoved(group));
+    tasks.onReplicaGone(group);
     commits.onReplicaGone(group);
   }
 

@@ -1,7 +1,6 @@
 package dev.mesh.peer;
 
 import dev.mesh.groups.calls.LeaderService;
-import dev.mesh.groups.link.EventLoop;
 import dev.mesh.groups.link.ServiceMessages;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.MemoryService;
@@ -11,9 +10,10 @@ import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
-import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.gossip.Load;
@@ -23,41 +23,38 @@ import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.reputation.Reputation;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
-import dev.mesh.protocols.tasks.Worker;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.actor.TaskActors;
 import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
+import dev.mesh.task.calls.MeshTasks;
 import dev.mesh.task.service.AttemptCounts;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.Handlers;
-import dev.mesh.task.service.MeshTasks;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.Resources;
-import dev.mesh.task.service.TaskNode;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.service.VerifiedTask;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
-/** Connects the {@link TaskNode} of a peer to the groups and to the peer's state. */
+/** Connects the {@link TaskActors} of a peer to the groups and to the peer's state. */
 final class TaskService {
   private static final String UNKNOWN_ZONE = "";
-
-  /** The maximum size of all payloads and results that the worker holds. */
-  private static final long MAX_HELD_BYTES = 64L << 20;
 
   /**
    * How often this peer drops old tasks and updates its standing bid (its permanent offer to run
@@ -80,9 +77,13 @@ final class TaskService {
   private final ServiceMessages messages = new ServiceMessages();
   private final Handlers handlers = new Handlers(this::updateOffer);
   private final Resources resources = new Resources();
-  private final Worker worker;
   private final Executions executions;
-  private final TaskNode node;
+  private final TaskActors actors;
+
+  /** Empty until {@link #startActors}. */
+  private Optional<LedgerClient> ledgers = Optional.empty();
+
+  private volatile boolean stopping;
 
   /** Empty until {@link #start}. */
   private volatile Optional<Tasks> started = Optional.empty();
@@ -107,8 +108,6 @@ final class TaskService {
     this.peer = peer;
     this.recorder = recorder;
     TaskSettings tasks = settings.tasks();
-    WorkerId self = new WorkerId(peer.id(), peer.incarnation());
-    this.worker = new Worker(self, tasks.slots(), MAX_HELD_BYTES);
     this.executions =
         new Executions(
             handlers,
@@ -118,23 +117,21 @@ final class TaskService {
             AttemptCounts.get(system),
             () -> started.orElseThrow());
     system.getWhenTerminated().thenAccept(done -> executions.close());
-    this.node =
-        new TaskNode(
-            new TaskNode.Environment(
+    this.actors =
+        new TaskActors(
+            new TaskActors.Environment(
                 peer.id(),
                 messages::send,
-                this::ledgerMembers,
+                peer.state()::directory,
+                peer.state()::group,
                 present,
-                id -> peer.state().reputations().getOrDefault(id, Reputation.NEUTRAL),
-                this::record,
-                this::ring,
-                system.executionContext()),
-            tasks.ledger(),
-            worker,
-            executions,
-            EventLoop.of(system).join(),
-            InstantSource.system());
-    messages.setReceiver(node::receive);
+                peer.state()::refusal,
+                new TaskActors.Placement(
+                    id -> peer.state().reputations().getOrDefault(id, Reputation.NEUTRAL),
+                    this::record,
+                    this::ring)),
+            tasks);
+    messages.setReceiver(actors::receive);
   }
 
   /**
@@ -149,30 +146,44 @@ final class TaskService {
    * Returns the service that runs alongside a replica of the ledger while that replica is the
    * leader.
    */
-  LeaderService leaderService(TaskMachine machine) {
-    return node.createDeskHost(machine, sessions);
+  LeaderService leaderService(GroupId group, TaskMachine machine) {
+    return actors.addReplica(group, machine);
   }
 
   /**
-   * Updates the leader of the ledger from the status of this peer's replica. Called on the event
-   * loop.
+   * Tells the actors about a new leader that this peer's replica knows, if the group is a ledger.
    */
-  void onStatus(GroupStatus status) {
-    if (status.group().equals(peer.state().directory().ledger())) {
-      status.leader().ifPresent(leader -> node.updateLeader(leader, status.term()));
+  void onLeaderChanged(GroupStatus status) {
+    int ledger = peer.state().directory().ledgers().indexOf(status.group());
+    if (ledger >= 0) {
+      status.leader().ifPresent(leader -> actors.updateLeader(ledger, leader, status.term()));
+    }
+  }
+
+  void onReplicaGone(GroupId group) {
+    actors.removeReplica(group);
+  }
+
+  /**
+   * Starts the actors, unless they have started. Call this method once the directory and mesh time
+   * are known.
+   *
+   * @param onStarted called on another thread when {@link #start} may be called
+   */
+  void startActors(ActorContext<?> guardian, Runnable onStarted) {
+    if (ledgers.isEmpty()) {
+      WorkerId worker = new WorkerId(peer.id(), peer.incarnation());
+      ledgers = Optional.of(actors.createClient(OpenCalls.get(system)));
+      actors.start(guardian, ledgers.get(), worker, executions, sessions, onStarted);
     }
   }
 
   /** Starts to accept and run tasks. */
   Tasks start() {
     Builtins.register(handlers, settings.tasks(), memory::namespace);
-    MeshTasks.Environment mesh =
-        new MeshTasks.Environment(
-            () -> peer.state().directory().ledger(),
-            ReplicatedLogExtension.get(system)::log,
-            peer.state()::refusal,
-            sessions);
-    Tasks tasks = new MeshTasks(mesh, node, handlers, OpenCalls.get(system), settings.tasks());
+    Tasks tasks =
+        new MeshTasks(
+            ledgers.orElseThrow(), this::askNearestReplica, sessions, handlers, settings.tasks());
     schedules.start(tasks);
     tasks.handle(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
     if (!settings.tasks().notifications().hosts().isEmpty()) {
@@ -192,7 +203,7 @@ final class TaskService {
 
   private void update() {
     updateOffer();
-    node.forgetOld();
+    actors.tidy();
   }
 
   /**
@@ -201,13 +212,14 @@ final class TaskService {
    */
   void onDirectoryChanged() {
     updateOffer();
-    node.updateRing();
+    actors.updateRing();
   }
 
   /** Updates this peer's standing bid. */
   private void updateOffer() {
-    boolean takesTasks = started.isPresent() && peer.state().directory().takesTasks(peer.id());
-    node.offer(
+    boolean takesTasks =
+        started.isPresent() && !stopping && peer.state().directory().takesTasks(peer.id());
+    actors.offer(
         isWitness() ? Set.of() : handlers.kinds(),
         settings.capabilities(),
         takesTasks,
@@ -224,13 +236,13 @@ final class TaskService {
 
   /** Gives open tasks back to the ledger, and refuses new ones. */
   void giveBack() {
-    node.giveBack();
+    stopping = true;
+    actors.giveBack();
   }
 
-  private List<PeerId> ledgerMembers() {
-    Directory directory = peer.state().directory();
-    GroupEntry entry = directory.groups().get(directory.ledger());
-    return entry == null ? List.of() : entry.members().voters();
+  private CompletionStage<Bytes> askNearestReplica(int ledger, Bytes query) {
+    GroupId group = peer.state().directory().ledgers().get(ledger);
+    return ReplicatedLogExtension.get(system).log().query(group, 0, query);
   }
 
   private void record(PeerId worker, Desk.RunCounts runs) {
@@ -252,6 +264,7 @@ final class TaskService {
 
   /** Returns the facts that this peer publishes about itself. Gossip sets the version. */
   PeerFacts facts() {
+    TaskActors.WorkerLoad worker = actors.load();
     return new PeerFacts(
         peer.id(),
         new Version(peer.incarnation(), 0),
@@ -261,7 +274,7 @@ final class TaskService {
         new Load(
             worker.running(),
             worker.waiting(),
-            isWitness() ? 0 : worker.slots(),
+            isWitness() ? 0 : settings.tasks().slots(),
             resources.cpu(),
             worker.moved()),
         peer.state().neighbours(),

@@ -67,6 +67,13 @@ public final class PeerOptions {
   private Integer expect;
 
   @Option(
+      names = "--ledgers",
+      paramLabel = "N",
+      description =
+          "Number of task ledgers of a new mesh (1). Several spread the scheduling over many machines.")
+  private Integer ledgers;
+
+  @Option(
       names = "--zone",
       description =
           "Failure domain of the machine, such as a rack. Replicas are spread over zones.")
@@ -129,6 +136,7 @@ public final class PeerOptions {
     put(options, "mesh.data-dir", data == null ? null : data.toString());
     put(options, "mesh.seeds", checkSeeds());
     put(options, "mesh.expect", expect);
+    put(options, "mesh.replication.ledgers", ledgers);
     put(options, "mesh.zone", checkZone());
     put(options, "mesh.capabilities", capabilities);
     put(options, "mesh.tasks.exec.allow", programs == null ? null : List.of(programs.split(",")));

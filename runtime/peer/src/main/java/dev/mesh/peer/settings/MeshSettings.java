@@ -11,6 +11,8 @@ import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.ReplicatedSettings;
 import dev.mesh.persistence.SettingWarning;
+import dev.mesh.protocols.directory.LedgerChoice;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.security.MutualTls;
 import dev.mesh.task.service.TaskSettings;
 import java.nio.file.Path;
@@ -49,7 +51,10 @@ public record MeshSettings(
    * @param groupTimeout how long {@code Mesh.replicate} waits for its group
    */
   public record Replication(
-      GroupSettings group, BalancerSettings balancer, Duration groupTimeout) {}
+      GroupSettings group,
+      BalancerSettings balancer,
+      Duration groupTimeout,
+      LedgerChoice ledgers) {}
 
   /**
    * Reads and checks the section {@code mesh} of a configuration, which may have {@link
@@ -82,9 +87,19 @@ public record MeshSettings(
         new Replication(
             GroupSettings.of(replication),
             BalancerSettings.of(replication),
-            replication.duration("group-timeout", Duration.ofSeconds(1), Duration.ofHours(1))),
+            replication.duration("group-timeout", Duration.ofSeconds(1), Duration.ofHours(1)),
+            ledgers(replication)),
         TaskSettings.of(root),
         MemorySettings.of(root));
+  }
+
+  private static LedgerChoice ledgers(CheckedConfig replication) {
+    int replicas = replication.config().getInt("ledger-replicas");
+    if (replicas != LedgerChoice.ANY && !LedgerChoice.REPLICAS.contains(replicas)) {
+      throw replication.refusal("ledger-replicas", replicas, "set it to 3 or 5, or leave it out");
+    }
+    return new LedgerChoice(
+        replication.integer("ledgers", LedgerChoice.ANY, LedgerId.MAX_COUNT), replicas);
   }
 
   private static List<String> seeds(CheckedConfig mesh) {

@@ -28,8 +28,6 @@ import java.util.stream.Stream;
  * that thread. Thread-safe.
  */
 final class Execution implements TaskContext, Runnable {
-  private static final int MAX_PROGRESS = 200;
-  private static final int MAX_ERROR = 2_000;
   private static final int MAX_OUTPUT = 16_000;
   private static final int MAX_FRAMES = 100;
 
@@ -158,7 +156,7 @@ final class Execution implements TaskContext, Runnable {
           Outcome.PERMANENT_FAILURE,
           "the handler of kind '" + kind() + "' returned null as its result");
     } else if (value.length > maxResult) {
-      fail(Outcome.PERMANENT_FAILURE, tooLarge(value.length, maxResult));
+      fail(Outcome.PERMANENT_FAILURE, RunTexts.tooLarge(value.length, maxResult));
     } else if (steps.leftOutError().isPresent()) {
       fail(Outcome.FAILURE, steps.leftOutError().get());
     } else {
@@ -166,22 +164,8 @@ final class Execution implements TaskContext, Runnable {
     }
   }
 
-  /** Returns the error message for a result that is too large. */
-  static String tooLarge(int bytes, int max) {
-    return "the result has %d bytes, more than mesh.tasks.max-payload = %d; store it elsewhere and return its name"
-        .formatted(bytes, max);
-  }
-
   private void fail(Outcome how, String error) {
-    end(how, Bytes.utf8(shortenError(error)));
-  }
-
-  static String shortenError(String error) {
-    return error.length() <= MAX_ERROR ? error : error.substring(0, MAX_ERROR) + "...";
-  }
-
-  static String shortenProgress(String note) {
-    return note.length() <= MAX_PROGRESS ? note : note.substring(0, MAX_PROGRESS);
+    end(how, Bytes.utf8(RunTexts.shortenError(error)));
   }
 
   private synchronized void end(Outcome outcome, Bytes output) {
@@ -231,7 +215,7 @@ final class Execution implements TaskContext, Runnable {
 
   @Override
   public void progress(String note) {
-    listener.progressed(run.id(), shortenProgress(note));
+    listener.progressed(run.id(), RunTexts.shortenProgress(note));
   }
 
   @Override

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 public final class Executions implements AutoCloseable {
 
   /** Receives the results and progress of runs, on any thread. */
-  interface Listener {
+  public interface Listener {
     /** Called when a handler starts. */
     void started(AwardId run);
 
@@ -78,7 +78,7 @@ public final class Executions implements AutoCloseable {
   }
 
   /** Queues a run. It starts when all earlier ones have started and a slot is free. */
-  void start(AwardedTask award, Listener listener) {
+  public void start(AwardedTask award, Listener listener) {
     AwardId id = new AwardId(award.id(), award.token());
     TaskSpec spec = award.content().readSpec();
     String kind = Requirement.kindOf(spec.requirement());
@@ -105,7 +105,7 @@ public final class Executions implements AutoCloseable {
   }
 
   /** Takes a run out of the queue. Returns false if it has started. */
-  boolean withdraw(AwardId run) {
+  public boolean withdraw(AwardId run) {
     Execution execution = open.get(run);
     boolean withdrawn = execution != null && execution.withdraw();
     if (withdrawn) {
@@ -115,7 +115,7 @@ public final class Executions implements AutoCloseable {
   }
 
   /** Tells a handler that the ledger has stored its step, so that the handler can continue. */
-  void stored(StepId step) {
+  public void stored(StepId step) {
     Execution execution = open.get(step.run());
     if (execution != null) {
       execution.stored(step.name());
@@ -137,7 +137,7 @@ public final class Executions implements AutoCloseable {
   }
 
   /** Cancels a run, if it has not ended. */
-  void stop(AwardId run) {
+  public void stop(AwardId run) {
     Execution execution = open.get(run);
     if (execution != null) {
       execution.cancel();

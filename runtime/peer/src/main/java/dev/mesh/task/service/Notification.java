@@ -16,7 +16,7 @@ public record Notification(String task, URI url) {
    * Returns the notification task, which waits in the ledger until {@code other} has ended. Both
    * tasks belong to the same trace.
    */
-  static Task after(Task other, URI url) {
+  public static Task after(Task other, URI url) {
     Task task = new Notification(other.id(), url).toTask();
     return TraceHeaders.traceOf(other)
         .map(trace -> task.traceparent(trace.traceparent(), trace.tracestate().orElse("")))

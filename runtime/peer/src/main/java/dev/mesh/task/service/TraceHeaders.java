@@ -29,7 +29,7 @@ public final class TraceHeaders {
   }
 
   /** Returns the trace that a task names, or else the trace of the current span. */
-  static Optional<Trace> traceOf(Task task) {
+  public static Optional<Trace> traceOf(Task task) {
     Relations named = task.relations();
     if (named.traceparent().isPresent()) {
       return named.traceparent().map(parent -> begin(parent, named.tracestate()));

@@ -30,7 +30,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
       String kind, Task.PeerChoice peer, int priority, int retries, Optional<Task.Limit> limit) {}
 
   /** Returns the task that the ledger keeps in the place of {@code task}. */
-  static Task wrap(Task task) {
+  public static Task wrap(Task task) {
     Relations all = task.relations();
     Terms terms = new Terms(task.kind(), task.peer(), task.priority(), task.retries(), all.limit());
     return new Task(

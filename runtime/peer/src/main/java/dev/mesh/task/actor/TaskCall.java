@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.tasks.Answer;
@@ -8,9 +8,14 @@ import dev.mesh.task.TasksException.Code;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A call from this peer's applications to the ledger, and the future that its caller waits for. */
+/**
+ * A call from this peer's applications to a ledger, and the future that its caller waits for. It
+ * does not keep the payload, because a caller may wait for long.
+ */
 final class TaskCall extends OpenCalls.Call<Answer> {
-  final Call call;
+  final int ledger;
+  final long number;
+  private final boolean changes;
   private final Consumer<TaskCall> givenUp;
 
   /** Why the ledger has not accepted the call so far; empty if the ledger has sent no refusal. */
@@ -20,8 +25,14 @@ final class TaskCall extends OpenCalls.Call<Answer> {
    * @param givenUp a callback that stops the retries. It runs, on any thread, after the caller has
    *     been told of a failure
    */
-  TaskCall(Call call, Consumer<TaskCall> givenUp) {
-    this.call = call;
+  TaskCall(int ledger, Call call, Consumer<TaskCall> givenUp) {
+    this.ledger = ledger;
+    this.number = call.number();
+    this.changes =
+        !(call instanceof Call.Get
+            || call instanceof Call.GetGroup
+            || call instanceof Call.GetPaused
+            || call instanceof Call.ListTasks);
     this.givenUp = givenUp;
   }
 
@@ -45,11 +56,6 @@ final class TaskCall extends OpenCalls.Call<Answer> {
     if (!uncertain && refusal.isPresent()) {
       return new TasksException(Code.TOO_MUCH, refusal.get());
     }
-    boolean changes =
-        !(call instanceof Call.Get
-            || call instanceof Call.GetGroup
-            || call instanceof Call.GetPaused
-            || call instanceof Call.ListTasks);
     return uncertain && changes
         ? new TasksException(
             Code.UNAVAILABLE,

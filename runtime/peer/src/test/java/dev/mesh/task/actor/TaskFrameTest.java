@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,9 +27,11 @@ class TaskFrameTest {
 
   private static List<TaskFrame> sent(TaskFrame frame) {
     return frame.parts().stream()
-        .map(TaskFrame::toBytes)
+        .map(part -> part.toBytes(63))
         .peek(bytes -> assertTrue(bytes.length() < MAX_MESSAGE, bytes.length() + " bytes"))
-        .map(TaskFrame::fromBytes)
+        .map(bytes -> TaskFrame.fromBytes(new PeerId("a"), bytes))
+        .peek(received -> assertEquals(63, received.ledger()))
+        .map(TaskMessage.Received::frame)
         .toList();
   }
 
@@ -76,7 +78,7 @@ class TaskFrameTest {
 
   @Test
   void sendsAMessageWithoutItems() {
-    assertEquals(List.of(new TaskFrame.Leading(3)), sent(new TaskFrame.Leading(3)));
+    assertEquals(List.of(new TaskFrame.Leading(3, true)), sent(new TaskFrame.Leading(3, true)));
     TaskFrame unknown =
         new TaskFrame.Work(3, Orders.askingForBid(new WorkerId(new PeerId("a"), 7)));
     assertEquals(List.of(unknown), sent(unknown));

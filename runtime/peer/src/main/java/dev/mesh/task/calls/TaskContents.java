@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.calls;
 
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
@@ -8,6 +8,8 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import dev.mesh.task.service.TraceHeaders;
+import dev.mesh.task.service.VerifiedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.TreeSet;

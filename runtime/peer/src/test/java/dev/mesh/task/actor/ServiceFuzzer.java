@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
@@ -9,6 +9,7 @@ import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionCommand;
 import dev.mesh.protocols.decision.Tally;
@@ -25,7 +26,7 @@ import java.util.function.Consumer;
 public final class ServiceFuzzer {
   private static final List<Consumer<Bytes>> DECODERS =
       List.of(
-          TaskFrame::fromBytes,
+          bytes -> TaskFrame.fromBytes(new PeerId("a"), bytes),
           TaskRecord::fromBytes,
           Requirement::fromBytes,
           bytes -> new TaskContent(0, bytes, bytes).readSpec(),

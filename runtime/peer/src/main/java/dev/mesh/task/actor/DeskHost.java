@@ -1,7 +1,6 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import dev.mesh.groups.calls.LeaderService;
-import dev.mesh.lock.Locks;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -14,84 +13,90 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.Desk.Lookup;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
-import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /**
- * Hosts the ledger's {@link Desk}, the scheduler of all tasks, while this peer's replica leads:
- * proposes the desk's entries to the log, and passes committed entries back. Used only on the event
- * loop.
+ * Connects the {@link Desk} of an {@link AuctionActor} to this peer's replica of the ledger:
+ * proposes the desk's entries to the log, and passes committed entries back. The replica calls this
+ * class in its own turn, because the desk must see the state right after each entry. That is safe
+ * because both actors run on the event loop.
  */
 final class DeskHost implements LeaderService {
-
-  private final TaskNode node;
   private final TaskMachine machine;
   private final DeskSettings settings;
-  private final Supplier<HashPlacement> ring;
-  private final Locks sessions;
   private final RandomSource random = new SplittableRandom()::nextInt;
+  private Runnable wake = () -> {};
   private Optional<Desk> desk = Optional.empty();
-  private Log log;
+
+  /** The log; empty while another replica leads. */
+  private Optional<Log> log = Optional.empty();
+
   private long term;
+  private boolean hadDesk;
   private boolean proposing;
+
+  /** The entries of this term that are proposed, and neither applied nor refused yet. */
+  private int unsettled;
+
   private long lastEntryAt;
 
-  DeskHost(
-      TaskNode node,
-      TaskMachine machine,
-      DeskSettings settings,
-      Supplier<HashPlacement> ring,
-      Locks sessions) {
-    this.sessions = sessions;
-    this.node = node;
+  DeskHost(TaskMachine machine, DeskSettings settings) {
     this.machine = machine;
     this.settings = settings;
-    this.ring = ring;
+  }
+
+  /** Connects an auction, which {@code wakeAuction} gives a turn. */
+  void attach(Runnable wakeAuction) {
+    wake = wakeAuction;
+  }
+
+  /** Drops the desk of an auction that has failed or stopped. */
+  void detach() {
+    wake = () -> {};
+    desk = Optional.empty();
   }
 
   @Override
   public void begin(Log leadersLog, long leadersTerm) {
-    log = leadersLog;
+    log = Optional.of(leadersLog);
     term = leadersTerm;
-    proposing = false;
-    desk = Optional.of(new Desk(machine.state(), settings, ring.get(), random, node.now()));
-    node.announceLeader(term);
-    node.wake();
+    hadDesk = false;
+    unsettled = 0;
+    wake.run();
   }
 
   @Override
   public void end() {
+    log = Optional.empty();
     desk = Optional.empty();
+  }
+
+  /**
+   * Returns whether the replica leads without a desk, and has applied all entries of older desks.
+   */
+  boolean needsDesk() {
+    return log.isPresent() && desk.isEmpty() && unsettled == 0;
+  }
+
+  /** Returns whether there was a desk in this term. */
+  boolean hadDesk() {
+    return hadDesk;
+  }
+
+  /** Creates the desk. Call this when {@link #needsDesk} is true. */
+  void open(HashPlacement ring, long now) {
+    desk = Optional.of(new Desk(machine.state(), settings, ring, random, now));
+    hadDesk = true;
+    proposing = false;
   }
 
   /** Returns the desk; empty while another replica leads. */
   Optional<Desk> desk() {
     return desk;
-  }
-
-  void tick(WorkerLiveness present) {
-    desk.flatMap(it -> it.tick(present, node.now())).ifPresent(this::check);
-  }
-
-  /**
-   * Closes the unused sessions of external programs, and tells the desk which of the other sessions
-   * have ended. If that query fails, the next check repeats it.
-   */
-  private void check(Desk.Sessions outside) {
-    outside.unused().forEach(sessions::close);
-    sessions
-        .endedAmong(outside.inUse())
-        .thenAccept(
-            ended -> {
-              if (!ended.isEmpty()) {
-                node.run(() -> desk.ifPresent(it -> it.sessionsEnded(ended)));
-              }
-            });
   }
 
   /** Returns the Raft term in which the desk was created. */
@@ -115,7 +120,8 @@ final class DeskHost implements LeaderService {
               entry -> {
                 proposing = true;
                 lastEntryAt = now;
-                log.propose(entry, new ProposedEntry(desk.get()));
+                unsettled++;
+                log.orElseThrow().propose(entry, new ProposedEntry(desk.get()));
               });
     }
   }
@@ -126,6 +132,7 @@ final class DeskHost implements LeaderService {
    */
   private final class ProposedEntry implements Proposal {
     private final Desk proposer;
+    private final long proposedIn = term;
 
     ProposedEntry(Desk proposer) {
       this.proposer = proposer;
@@ -135,26 +142,34 @@ final class DeskHost implements LeaderService {
       return desk.filter(it -> it == proposer).isPresent();
     }
 
+    private void settle() {
+      unsettled -= proposedIn == term ? 1 : 0;
+    }
+
     @Override
     public void accepted() {
       proposing &= !isCurrent();
     }
 
-    /** Keeps the refused entry, to propose it again in the next turn of the {@link TaskNode}. */
+    /** Keeps the refused entry, to propose it again in the next turn of the auction. */
     @Override
     public void refused() {
+      settle();
       if (isCurrent()) {
         proposing = false;
         proposer.putBack();
+      } else {
+        wake.run();
       }
     }
 
     @Override
     public void applied(Bytes verdicts) {
+      settle();
       if (isCurrent()) {
         proposer.committed(verdicts);
-        node.wake();
       }
+      wake.run();
     }
   }
 
@@ -195,12 +210,11 @@ final class DeskHost implements LeaderService {
   }
 
   /** Runs a task again if it has failed. Returns whether it had failed. */
-  boolean reopen(PeerId caller, Call.Retry call, TaskView found) {
+  boolean reopen(PeerId caller, Call.Retry call, TaskView found, long now) {
     TaskRecord task = found.record();
     boolean failed = hasFailed(task);
     if (failed && desk.isPresent()) {
-      desk.get().reopen(caller, call, task, node.now());
-      node.wake();
+      desk.get().reopen(caller, call, task, now);
     }
     return failed;
   }

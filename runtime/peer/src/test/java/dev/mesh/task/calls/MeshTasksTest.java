@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.calls;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,6 +11,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.mesh.MeshOfOne;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.task.PermanentFailure;
@@ -22,6 +23,9 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.actor.TaskActors;
+import dev.mesh.task.service.Handlers;
+import dev.mesh.task.service.TaskSettings;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -297,16 +301,24 @@ class MeshTasksTest {
   void readsAreStaleAndWritesRefusedWithoutAMajority() throws Exception {
     get(tasks.submit(Task.of("echo").id("seen")));
     Directory directory = Peer.get(app.system()).state().directory();
-    MeshTasks.Environment minority =
-        new MeshTasks.Environment(
-            directory::ledger,
-            ReplicatedLogExtension.get(app.system())::log,
+    TaskActors.Environment minority =
+        new TaskActors.Environment(
+            null,
+            null,
+            () -> directory,
+            null,
+            null,
             () -> Optional.of("this peer is read-only"),
-            Peer.get(app.system()).locks());
+            null);
     TaskSettings settings = TaskSettings.of(app.system().settings().config());
+    ReplicatedLog log = ReplicatedLogExtension.get(app.system()).log();
     Tasks there =
         new MeshTasks(
-            minority, null, new Handlers(() -> {}), OpenCalls.get(app.system()), settings);
+            new TaskActors(minority, settings).createClient(OpenCalls.get(app.system())),
+            (ledger, query) -> log.query(directory.ledgers().get(ledger), 0, query),
+            Peer.get(app.system()).locks(),
+            new Handlers(() -> {}),
+            settings);
     assertEquals(Code.READ_ONLY, refusal(there.enqueue(Task.of("echo"))).code());
     assertEquals(Code.READ_ONLY, refusal(there.cancel("seen")).code());
     assertTrue(get(there.get("seen")).stale());

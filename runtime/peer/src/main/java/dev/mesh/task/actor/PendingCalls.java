@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * The callers at this peer that wait for an answer from the ledger. Used only on the event loop.
- * The callers continue on another thread, because their callbacks may take long.
+ * The callers at this peer that wait for an answer from a ledger. Used only by the {@link
+ * CallsActor}. The callers continue on another thread, because their callbacks may take long.
  */
 final class PendingCalls {
   private record Answered(TaskCall call, Answer answer) {}
@@ -28,22 +28,20 @@ final class PendingCalls {
   }
 
   void add(TaskCall call) {
-    calls.put(call.call.number(), call);
+    calls.put(call.number, call);
   }
 
-  void refuse(TaskCall call) {
-    TasksException reason =
-        new TasksException(
-            Code.TOO_MUCH, "too many calls of this peer wait; submit many tasks with enqueueAll");
+  void refuse(TaskCall call, String why) {
+    TasksException reason = new TasksException(Code.TOO_MUCH, why);
     callers.execute(() -> call.completeExceptionally(reason));
   }
 
-  /** Returns the calls whose callers still wait, and marks these calls as sent. */
+  /** Leaves out the calls whose callers have given up, and marks the others as sent. */
   List<Call> beginAttempts(List<Call> next) {
     List<Call> begun = new ArrayList<>(next.size());
     for (Call call : next) {
       TaskCall caller = calls.get(call.number());
-      if (caller != null && caller.beginAttempt()) {
+      if (caller == null || caller.beginAttempt()) {
         begun.add(call);
       }
     }
@@ -67,7 +65,7 @@ final class PendingCalls {
 
   /** Removes a call whose caller has given up, and returns whether the call was pending. */
   boolean remove(TaskCall call) {
-    return calls.remove(call.call.number()) != null;
+    return calls.remove(call.number) != null;
   }
 
   /** Completes the answered calls. */

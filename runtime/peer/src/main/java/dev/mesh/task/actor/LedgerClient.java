@@ -1,26 +1,31 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
-/** Sends the calls of this peer's applications to the leader of the ledger. Thread-safe. */
-final class LedgerClient {
-  static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+/** Sends calls to the leaders of the ledgers, through the {@link CallsActor}. Thread-safe. */
+public final class LedgerClient {
+  public static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
+  private final int count;
   private final Supplier<Optional<String>> readOnly;
-  private final TaskNode node;
+  private final TaskRouter router;
   private final OpenCalls calls;
 
   /**
@@ -29,27 +34,45 @@ final class LedgerClient {
    */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
 
-  /**
-   * @param readOnly returns the reason why this peer refuses writes now, if it does
-   */
-  LedgerClient(Supplier<Optional<String>> readOnly, TaskNode node, OpenCalls calls) {
-    this.readOnly = readOnly;
-    this.node = node;
+  LedgerClient(TaskActors.Environment peer, TaskRouter router, OpenCalls calls) {
+    this.count = peer.ledgers();
+    this.readOnly = peer.readOnly();
+    this.router = router;
     this.calls = calls;
+  }
+
+  /** Returns the number of ledgers of the mesh. */
+  public int count() {
+    return count;
+  }
+
+  /** Returns the numbers of all ledgers. */
+  public List<Integer> all() {
+    return IntStream.range(0, count).boxed().toList();
+  }
+
+  /** Returns the number of the ledger that keeps a task. */
+  public int ledgerOf(String id) {
+    return LedgerId.numberOf(id, count);
+  }
+
+  /** Returns the reason why this peer refuses writes now, if it does. */
+  public Optional<String> readOnly() {
+    return readOnly.get();
   }
 
   /**
    * Returns the exception with which this peer currently refuses writes; empty if the peer accepts
    * writes.
    */
-  Optional<TasksException> refusal() {
+  public Optional<TasksException> refusal() {
     return readOnly
         .get()
         .map(why -> new TasksException(Code.READ_ONLY, why + "; try another peer, or again later"));
   }
 
   /** Returns an unused number for a call. */
-  long nextNumber() {
+  public long nextNumber() {
     return numbers.incrementAndGet();
   }
 
@@ -59,12 +82,18 @@ final class LedgerClient {
    * @param make creates the call with its number
    * @param limit the longest wait for the answer; empty for no limit
    */
-  CompletionStage<Answer> open(Function<Long, Call> make, Optional<Duration> limit) {
-    TaskCall call = new TaskCall(make.apply(nextNumber()), node::forget);
+  public CompletionStage<Answer> open(
+      int ledger, Function<Long, Call> make, Optional<Duration> limit) {
+    Call message = make.apply(nextNumber());
+    TaskCall call = new TaskCall(ledger, message, this::giveUp);
     TaskCall opened =
         limit.isPresent() ? calls.open(call, limit.get()) : calls.openWithoutLimit(call);
-    node.call(opened);
+    router.tellCalls(new CallsActor.Open(message, opened));
     return opened;
+  }
+
+  private void giveUp(TaskCall call) {
+    router.tellCalls(new CallsActor.GiveUp(call));
   }
 
   /**
@@ -72,22 +101,28 @@ final class LedgerClient {
    *
    * @param wait how long the leader may hold its answer back
    */
-  CompletionStage<Answer> call(Function<Long, Call> make, Duration wait) {
+  public CompletionStage<Answer> call(int ledger, Function<Long, Call> make, Duration wait) {
     Optional<TasksException> refusal = refusal();
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
-        : open(make, Optional.of(wait.plus(ANSWER_TIMEOUT))).thenApply(LedgerClient::accepted);
+        : open(ledger, make, Optional.of(wait.plus(ANSWER_TIMEOUT)))
+            .thenApply(LedgerClient::accepted);
+  }
+
+  /** Sends a {@link #call} to every ledger, and returns the answers by ledger number. */
+  public CompletionStage<List<Answer>> callAll(Function<Long, Call> make) {
+    return Stages.each(all(), ledger -> call(ledger, make, Duration.ZERO));
   }
 
   /** Returns the answer, or throws if it is a refusal. */
-  static Answer accepted(Answer answer) {
+  public static Answer accepted(Answer answer) {
     if (answer instanceof Refused refused) {
       throw exception(refused);
     }
     return answer;
   }
 
-  static TasksException exception(Refused refused) {
+  public static TasksException exception(Refused refused) {
     return switch (refused.reason()) {
       case INVALID, NO_PREDECESSOR -> new InvalidTaskException(refused.message());
       case NOT_FOUND -> new TasksException(Code.NOT_FOUND, refused.message());

@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.calls;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
@@ -9,11 +9,11 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Note;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TaskView.Attempt;
 import dev.mesh.task.TaskView.Output;
+import dev.mesh.task.actor.LedgerClient;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,10 +56,9 @@ final class TaskViews {
         false);
   }
 
-  static TaskGroup group(String name, Answer answer) {
-    var group = ((Answer.FoundGroup) answer).group();
-    return new TaskGroup(
-        name, group.open(), group.completed(), group.failed(), group.cancelled(), group.expired());
+  /** Returns the task in an answer, or throws if the answer is a refusal. */
+  static TaskView found(Answer answer) {
+    return of(((Answer.Found) LedgerClient.accepted(answer)).task(), true);
   }
 
   private static Optional<String> lastError(TaskRecord task) {

@@ -1,10 +1,11 @@
-package dev.mesh.task.service;
+package dev.mesh.task.calls;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.service.KeptSession;
+import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
@@ -13,7 +14,6 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Trace;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -21,29 +21,37 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.service.RunTexts;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Implements {@link TaskClaims} with calls to the mesh's ledger. */
+/** Implements {@link TaskClaims} with calls to the mesh's ledgers. */
 final class MeshClaims implements TaskClaims {
   private static final Set<TaskStatus> HELD = EnumSet.of(TaskStatus.AWARDED, TaskStatus.RUNNING);
 
   /** The possible states of a task after a failed attempt. */
   private static final Set<TaskStatus> FAILED = EnumSet.of(TaskStatus.QUEUED, TaskStatus.FAILED);
 
-  private final LedgerClient ledger;
-  private final ClaimLeases<KeptSession> sessions;
+  private final LedgerClient ledgers;
+  private final LockService sessions;
+  private final LeaseMargins margins = new LeaseMargins();
   private final int maxResult;
 
-  MeshClaims(LedgerClient ledger, ClaimLeases<KeptSession> sessions, int maxResult) {
-    this.ledger = ledger;
+  MeshClaims(LedgerClient ledgers, LockService sessions, int maxResult) {
+    this.ledgers = ledgers;
     this.sessions = sessions;
     this.maxResult = maxResult;
   }
@@ -63,18 +71,14 @@ final class MeshClaims implements TaskClaims {
    */
   private CompletionStage<List<Claimed>> claimUnless(
       Optional<CompletionStage<?>> gone, Claim claim) {
-    Optional<TasksException> refusal = ledger.refusal();
+    Optional<TasksException> refusal = ledgers.refusal();
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
     }
     return claim
         .session()
-        .map(id -> sessions.renew(id).thenCompose(renewed -> claimUnder(id, claim, gone)))
-        .orElseGet(
-            () ->
-                sessions
-                    .open(claim.worker(), claim.lease())
-                    .thenCompose(kept -> claimUnder(kept, claim, gone)))
+        .map(id -> renewSession(id).thenCompose(renewed -> claimUnder(id, claim, gone)))
+        .orElseGet(() -> openSession(claim).thenCompose(kept -> claimUnder(kept, claim, gone)))
         .exceptionallyCompose(MeshClaims::translate);
   }
 
@@ -101,49 +105,39 @@ final class MeshClaims implements TaskClaims {
    */
   private CompletionStage<List<Claimed>> claimUnder(
       String session, Claim claim, Optional<CompletionStage<?>> gone) {
-    Call.Wanted wanted =
-        new Call.Wanted(claim.kinds(), claim.capabilities(), claim.task(), claim.max());
-    WorkerId worker =
-        new WorkerId(new PeerId(claim.worker()), ledger.nextNumber(), Optional.of(session));
-    Call call =
-        new Call.Claim(
-            worker.incarnation(),
-            worker,
-            wanted,
-            claim.maxWait().toMillis(),
-            claim.session().isEmpty(),
-            false);
-    CompletableFuture<Answer> answered =
-        ledger.call(number -> call, claim.maxWait()).toCompletableFuture();
-    Runnable stopWaiting =
-        () -> {
-          if (!answered.isDone()) {
-            withdraw(worker, List.of());
-          }
-        };
-    gone.ifPresent(it -> it.thenRun(stopWaiting));
-    return answered
-        .thenApply(
-            answer -> ((Answer.Claimed) answer).tasks().stream().map(MeshClaims::task).toList())
+    ClaimSearch search = new ClaimSearch(ledgers, claim, session);
+    CompletionStage<List<AwardedTask>> found = search.run();
+    gone.ifPresent(it -> it.thenRun(search::abandon));
+    return found
+        .thenApply(tasks -> tasks.stream().map(MeshClaims::task).toList())
         .thenCompose(
             tasks ->
-                sessions
-                    .renew(session)
+                renewSession(session)
                     .<List<Claimed>>handle(
                         (renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
         .thenCompose(
             tasks ->
                 !tasks.isEmpty() && gone.filter(it -> it.toCompletableFuture().isDone()).isPresent()
-                    ? withdraw(worker, tasks)
+                    ? search.giveBack().thenApply(answer -> List.of())
                     : CompletableFuture.completedStage(tasks));
   }
 
-  /** Ends a claim, and gives its tasks back. Returns the empty list. */
-  private CompletionStage<List<Claimed>> withdraw(WorkerId worker, List<Claimed> tasks) {
-    List<String> ids = tasks.stream().map(Claimed::id).toList();
-    return ledger
-        .call(number -> new Call.Withdraw(number, worker, ids), Duration.ZERO)
-        .thenApply(answer -> List.of());
+  private CompletionStage<KeptSession> openSession(Claim claim) {
+    long now = MeshClock.monotonicMillis();
+    return sessions
+        .keep("worker " + claim.worker(), LeaseMargins.timeoutFor(claim.lease()))
+        .thenApply(
+            session -> {
+              margins.add(session.id(), claim.lease(), now);
+              return session;
+            });
+  }
+
+  /** Makes sure that a session lasts for its whole lease from now on. */
+  private CompletionStage<Void> renewSession(String session) {
+    return margins.hasMargin(session, MeshClock.monotonicMillis())
+        ? CompletableFuture.completedStage(null)
+        : sessions.renew(session);
   }
 
   private static boolean hasEnded(Throwable failure) {
@@ -207,11 +201,23 @@ final class MeshClaims implements TaskClaims {
   private CompletionStage<Answer.Ready> listReady(
       Set<String> kinds, Optional<Set<String>> capabilities, Optional<String> session) {
     kinds.forEach(Task::checkKind);
-    return ledger
-        .call(
-            number -> new Call.ListReady(number, kinds, capabilities, session, MAX_READY + 1),
-            Duration.ZERO)
-        .thenApply(Answer.Ready.class::cast);
+    return ledgers
+        .callAll(number -> new Call.ListReady(number, kinds, capabilities, session, MAX_READY + 1))
+        .thenApply(all -> merge(all.stream().map(Answer.Ready.class::cast).toList()));
+  }
+
+  /** Merges the lists of all ledgers by priority. Each ledger's tasks keep their order. */
+  private static Answer.Ready merge(List<Answer.Ready> parts) {
+    List<Answer.Preview> ready = new ArrayList<>();
+    List<Queue<Answer.Preview>> rest = new ArrayList<>();
+    parts.forEach(part -> rest.add(new ArrayDeque<>(part.ready())));
+    rest.removeIf(Queue::isEmpty);
+    while (!rest.isEmpty() && ready.size() <= MAX_READY) {
+      ready.add(
+          Collections.max(rest, Comparator.comparingInt(it -> it.element().priority())).remove());
+      rest.removeIf(Queue::isEmpty);
+    }
+    return new Answer.Ready(0, ready, parts.stream().flatMap(it -> it.held().stream()).toList());
   }
 
   private static List<Preview> previews(List<Answer.Preview> tasks) {
@@ -225,9 +231,9 @@ final class MeshClaims implements TaskClaims {
   public CompletionStage<TaskView> renew(String id, long token, Optional<String> progress) {
     Task.checkId(id);
     return change(
+            id,
             token,
-            number ->
-                new Call.Progress(number, id, token, progress.map(Execution::shortenProgress)),
+            number -> new Call.Progress(number, id, token, progress.map(RunTexts::shortenProgress)),
             HELD)
         .thenCompose(task -> renewSession(task).thenApply(renewed -> TaskViews.of(task, true)))
         .exceptionallyCompose(MeshClaims::translate);
@@ -237,7 +243,7 @@ final class MeshClaims implements TaskClaims {
     return task.record()
         .award()
         .flatMap(award -> award.worker().session())
-        .map(sessions::renew)
+        .map(this::renewSession)
         .orElse(CompletableFuture.completedStage(null));
   }
 
@@ -245,18 +251,19 @@ final class MeshClaims implements TaskClaims {
   public CompletionStage<TaskView> complete(String id, long token, byte[] result) {
     return result.length > maxResult
         ? CompletableFuture.failedStage(
-            new TasksException(Code.TOO_LARGE, Execution.tooLarge(result.length, maxResult)))
+            new TasksException(Code.TOO_LARGE, RunTexts.tooLarge(result.length, maxResult)))
         : finish(id, token, Outcome.SUCCESS, Bytes.wrap(result.clone()));
   }
 
   @Override
   public CompletionStage<TaskView> fail(String id, long token, String error) {
-    return finish(id, token, Outcome.FAILURE, Bytes.utf8(Execution.shortenError(error)));
+    return finish(id, token, Outcome.FAILURE, Bytes.utf8(RunTexts.shortenError(error)));
   }
 
   private CompletionStage<TaskView> finish(String id, long token, Outcome how, Bytes output) {
     Result result = new Result(Task.checkId(id), token, 0, how, output);
     return change(
+            id,
             token,
             number -> new Call.Finish(number, result),
             how == Outcome.SUCCESS ? EnumSet.of(TaskStatus.COMPLETED) : FAILED)
@@ -273,13 +280,13 @@ final class MeshClaims implements TaskClaims {
    * @param expected the call has taken effect if the task is in one of these states
    */
   private CompletionStage<Answer.TaskView> change(
-      long token, Function<Long, Call> make, Set<TaskStatus> expected) {
+      String id, long token, Function<Long, Call> make, Set<TaskStatus> expected) {
     if (token < 1) {
       throw new InvalidTaskException(
           "token %d is not the token of a claimed task; tokens begin at 1".formatted(token));
     }
-    return ledger
-        .call(make, Duration.ZERO)
+    return ledgers
+        .call(ledgers.ledgerOf(id), make, Duration.ZERO)
         .thenApply(answer -> ((Answer.Found) answer).task())
         .thenApply(
             found -> {

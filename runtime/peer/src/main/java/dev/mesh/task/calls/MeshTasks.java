@@ -1,18 +1,12 @@
-package dev.mesh.task.service;
+package dev.mesh.task.calls;
 
 import dev.mesh.lock.service.LockService;
-import dev.mesh.persistence.OpenCalls;
-import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.BinaryReader;
-import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.Task;
@@ -25,56 +19,63 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.service.Handlers;
+import dev.mesh.task.service.Notification;
+import dev.mesh.task.service.NotifySettings;
+import dev.mesh.task.service.TaskSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
-/** Implements {@link Tasks} with calls to the mesh's ledger. */
+/**
+ * Implements {@link Tasks} with calls to the mesh's ledgers. A call about one task goes to the
+ * ledger of its id. {@link TaskReads}, {@link GroupCalls}, {@link PausedKinds} and {@link
+ * MeshClaims} have the calls that concern all ledgers.
+ */
 public final class MeshTasks implements Tasks {
-  /** The number of tasks that {@link #enqueueAll} submits at once. */
+  /** The most tasks that {@link #enqueueAll} submits at once. */
   private static final int CHUNK = 1_000;
 
-  /**
-   * The services of the peer that this class uses. All of them are thread-safe.
-   *
-   * @param ledger returns the group that keeps the ledger
-   * @param log reads from the nearest replicas while this peer reaches no majority
-   * @param readOnly returns the reason why this peer refuses writes now, if it does
-   */
-  public record Environment(
-      Supplier<GroupId> ledger,
-      Supplier<ReplicatedLog> log,
-      Supplier<Optional<String>> readOnly,
-      LockService sessions) {}
+  /** A chunk of {@link #enqueueAll} ends when its payloads have this size. */
+  private static final int CHUNK_BYTES = 8 << 20;
 
-  private final Environment mesh;
-  private final LedgerClient ledger;
+  /**
+   * With several ledgers, a chunk has at most this many tasks with predecessors. They may form a
+   * chain, and each link of a chain waits for a commit.
+   */
+  private static final int CHUNK_SUCCESSORS = 100;
+
+  private final LedgerClient ledgers;
   private final Handlers handlers;
+  private final TaskReads reads;
+  private final GroupCalls groups;
+  private final PausedKinds pausedKinds;
   private final TaskClaims claims;
   private final int maxPayload;
   private final NotifySettings notifications;
 
+  /**
+   * @param nearestReplica sends a query to the nearest replica of the ledger with a given number
+   */
   public MeshTasks(
-      Environment mesh, TaskNode node, Handlers handlers, OpenCalls calls, TaskSettings settings) {
-    this.mesh = mesh;
-    this.ledger = new LedgerClient(mesh.readOnly(), node, calls);
+      LedgerClient ledgers,
+      BiFunction<Integer, Bytes, CompletionStage<Bytes>> nearestReplica,
+      LockService sessions,
+      Handlers handlers,
+      TaskSettings settings) {
+    this.ledgers = ledgers;
     this.handlers = handlers;
+    this.reads = new TaskReads(ledgers, nearestReplica);
+    this.groups = new GroupCalls(ledgers);
+    this.pausedKinds = new PausedKinds(ledgers);
     this.maxPayload = settings.maxPayload();
-    this.claims =
-        new MeshClaims(
-            ledger,
-            new ClaimLeases<>(
-                new ClaimLeases.Environment<>(
-                    mesh.sessions()::keep,
-                    mesh.sessions()::renew,
-                    calls::runAfter,
-                    System::nanoTime)),
-            maxPayload);
+    this.claims = new MeshClaims(ledgers, sessions, maxPayload);
     this.notifications = settings.notifications();
   }
 
@@ -98,7 +99,7 @@ public final class MeshTasks implements Tasks {
 
   /** Submits a task, unless the mesh has it already, and waits for its result. */
   private CompletionStage<TaskResult> awaitEnd(Task task) {
-    return open(task, true, Optional.empty()).thenApply(answer -> result(found(answer)));
+    return open(task, true, Optional.empty()).thenApply(answer -> result(TaskViews.found(answer)));
   }
 
   /**
@@ -144,13 +145,26 @@ public final class MeshTasks implements Tasks {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);
     }
-    List<Task> chunk = tasks.subList(first, Math.min(first + CHUNK, tasks.size()));
+    List<Task> chunk = tasks.subList(first, endOfChunk(first, tasks));
     return Stages.each(chunk, this::enqueueOne)
         .thenCompose(
             done -> {
               outcomes.addAll(done);
-              return enqueueFrom(first + CHUNK, tasks, outcomes);
+              return enqueueFrom(first + chunk.size(), tasks, outcomes);
             });
+  }
+
+  private int endOfChunk(int first, List<Task> tasks) {
+    int end = first;
+    int last = Math.min(first + CHUNK, tasks.size());
+    long bytes = 0;
+    int successors = 0;
+    while (end < last && bytes < CHUNK_BYTES && successors < CHUNK_SUCCESSORS) {
+      Task task = tasks.get(end++);
+      bytes += task.payload().length();
+      successors += ledgers.count() > 1 && !task.relations().after().isEmpty() ? 1 : 0;
+    }
+    return end;
   }
 
   private CompletionStage<Outcome> enqueueOne(Task task) {
@@ -188,7 +202,7 @@ public final class MeshTasks implements Tasks {
   }
 
   private Optional<TasksException> refusal(Task task) {
-    Optional<TasksException> readOnly = ledger.refusal();
+    Optional<TasksException> readOnly = ledgers.refusal();
     if (readOnly.isPresent()) {
       return readOnly;
     } else if (task.payload().length() > maxPayload) {
@@ -203,43 +217,44 @@ public final class MeshTasks implements Tasks {
 
   private CompletionStage<Answer> open(Task task, boolean untilEnd, Optional<Duration> limit) {
     TaskContent content = TaskContents.of(task);
-    return ledger.open(number -> new Call.Submit(number, task.id(), content, untilEnd), limit);
+    return ledgers.open(
+        ledgers.ledgerOf(task.id()),
+        number -> new Call.Submit(number, task.id(), content, untilEnd),
+        limit);
   }
 
   // ---- asking
 
   @Override
   public CompletionStage<TaskView> get(String id) {
-    return ask(id, number -> new Call.Get(number, Task.checkId(id), 0), Duration.ZERO);
+    return reads.get(id, Duration.ZERO);
   }
 
   @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
-    return ask(id, number -> new Call.Get(number, Task.checkId(id), wait.toMillis()), wait);
-  }
-
-  private CompletionStage<TaskView> ask(String id, Function<Long, Call> make, Duration wait) {
-    Optional<String> readOnly = mesh.readOnly().get();
-    return readOnly.isPresent()
-        ? getStale(id, readOnly.get())
-        : ledger
-            .open(make, Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT)))
-            .thenApply(MeshTasks::found);
+    return reads.get(id, wait);
   }
 
   @Override
+  public CompletionStage<List<TaskView>> list(Query query) {
+    return reads.list(query);
+  }
+
+  // ---- changing
+
+  @Override
   public CompletionStage<TaskView> cancel(String id) {
-    return change(number -> new Call.Cancel(number, Task.checkId(id)));
+    return change(id, number -> new Call.Cancel(number, id));
   }
 
   @Override
   public CompletionStage<TaskView> retry(String id) {
-    return change(number -> new Call.Retry(number, Task.checkId(id)));
+    return change(id, number -> new Call.Retry(number, id));
   }
 
   @Override
   public CompletionStage<TaskView> assign(String id, PeerId peer) {
-    return change(number -> new Call.Assign(number, Task.checkId(id), peer));
+    return change(id, number -> new Call.Assign(number, id, peer));
   }
 
   @Override
@@ -254,8 +269,9 @@ public final class MeshTasks implements Tasks {
                   .formatted(name, value.length, maxPayload)));
     }
     Bytes copy = Bytes.wrap(value.clone());
-    return ledger
-        .call(number -> new Call.Signal(number, id, name, copy), Duration.ZERO)
+    return ledgers
+        .call(
+            ledgers.ledgerOf(id), number -> new Call.Signal(number, id, name, copy), Duration.ZERO)
         .thenApply(answer -> signalled((Answer.Found) answer, name));
   }
 
@@ -270,8 +286,10 @@ public final class MeshTasks implements Tasks {
     return task;
   }
 
-  private CompletionStage<TaskView> change(Function<Long, Call> make) {
-    return ledger.call(make, Duration.ZERO).thenApply(MeshTasks::found);
+  private CompletionStage<TaskView> change(String id, Function<Long, Call> make) {
+    return ledgers
+        .call(ledgers.ledgerOf(Task.checkId(id)), make, Duration.ZERO)
+        .thenApply(TaskViews::found);
   }
 
   @Override
@@ -288,117 +306,28 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskGroup> awaitGroup(String name, Duration wait) {
-    Task.checkGroup(name);
-    return ledger
-        .call(number -> new Call.GetGroup(number, name, wait.toMillis()), wait)
-        .thenApply(answer -> TaskViews.group(name, answer));
+    return groups.await(Task.checkGroup(name), wait);
   }
 
   @Override
   public CompletionStage<TaskGroup> cancelGroup(String name) {
-    Task.checkGroup(name);
-    return ledger
-        .call(number -> new Call.CancelGroup(number, name), Duration.ZERO)
-        .thenApply(answer -> TaskViews.group(name, answer));
+    return groups.cancel(Task.checkGroup(name));
   }
 
   // ---- kinds
 
   @Override
   public CompletionStage<List<String>> pause(String kind) {
-    Task.checkKind(kind);
-    return paused(number -> new Call.SetPaused(number, kind, true));
+    return pausedKinds.set(Task.checkKind(kind), true);
   }
 
   @Override
   public CompletionStage<List<String>> resume(String kind) {
-    Task.checkKind(kind);
-    return paused(number -> new Call.SetPaused(number, kind, false));
+    return pausedKinds.set(Task.checkKind(kind), false);
   }
 
   @Override
   public CompletionStage<List<String>> paused() {
-    return paused(Call.GetPaused::new);
-  }
-
-  private CompletionStage<List<String>> paused(Function<Long, Call> make) {
-    return ledger.call(make, Duration.ZERO).thenApply(answer -> ((Answer.Paused) answer).kinds());
-  }
-
-  private static TaskView found(Answer answer) {
-    return TaskViews.of(((Answer.Found) LedgerClient.accepted(answer)).task(), true);
-  }
-
-  @Override
-  public CompletionStage<List<TaskView>> list(Query query) {
-    return list(query, new ArrayList<>());
-  }
-
-  /** Adds the next tasks to {@code found}. A long list takes several answers. */
-  private CompletionStage<List<TaskView>> list(Query query, List<TaskView> found) {
-    return ask(query)
-        .thenCompose(
-            part -> {
-              boolean stale = mesh.readOnly().get().isPresent();
-              for (Answer.TaskView task : part.tasks()) {
-                TaskView view = TaskViews.of(task, false);
-                found.add(stale ? view.asStale() : view);
-              }
-              if (!part.isCut()) {
-                return CompletableFuture.completedStage(found);
-              }
-              Optional<String> last = Optional.of(found.get(found.size() - 1).id());
-              int rest = query.limit() - part.tasks().size();
-              return list(new Query(query.status(), rest, last, query.group()), found);
-            });
-  }
-
-  private CompletionStage<Answer.Listed> ask(Query query) {
-    Call.Filter filter =
-        new Call.Filter(
-            query.status().map(TaskViews::phase), query.limit(), query.after(), query.group());
-    Function<Long, Call> make = number -> new Call.ListTasks(number, filter);
-    return mesh.readOnly().get().isPresent()
-        ? askReplica(make.apply(0L))
-            .handle(
-                (answer, failure) ->
-                    failure == null
-                        ? (Answer.Listed) answer
-                        : new Answer.Listed(0, List.of(), false))
-        : ledger
-            .open(make, Optional.of(LedgerClient.ANSWER_TIMEOUT))
-            .thenApply(answer -> (Answer.Listed) answer);
-  }
-
-  // ---- without a majority
-
-  /**
-   * Reads a task from the nearest replica. If the replica does not have the task, the task may
-   * still exist, because the replica may lag behind.
-   */
-  private CompletionStage<TaskView> getStale(String id, String why) {
-    return askReplica(new Call.Get(0, id, 0))
-        .handle(
-            (answer, failure) -> {
-              if (answer instanceof Refused refused && refused.reason() == Answer.Reason.GONE) {
-                throw LedgerClient.exception(refused);
-              } else if (answer instanceof Answer.Found found) {
-                return TaskViews.of(found.task(), true).asStale();
-              }
-              throw new TasksException(
-                  Code.READ_ONLY,
-                  why + "; this peer has no copy of task '" + id + "' either: ask another peer");
-            });
-  }
-
-  /** Asks the nearest replica of the ledger, which may lag behind. Fails if none can be reached. */
-  private CompletionStage<Answer> askReplica(Call call) {
-    BinaryWriter out = new BinaryWriter(64);
-    TaskCodec.write(call, out);
-    Bytes query = out.done();
-    return mesh.log()
-        .get()
-        .query(mesh.ledger().get(), 0, query)
-        .thenApply(answer -> TaskCodec.readAnswer(new BinaryReader(answer)));
+    return pausedKinds.get();
   }
 }

@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.actor;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
@@ -6,6 +6,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.LedgerCalls;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.WorkerReport;
@@ -15,7 +16,7 @@ import java.util.Optional;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 
-/** A message between two peers about tasks. */
+/** A message between two peers about the tasks of one ledger. */
 sealed interface TaskFrame {
   /** Calls of applications, for the leader of the ledger. */
   record Calls(List<Call> calls) implements TaskFrame {}
@@ -32,10 +33,14 @@ sealed interface TaskFrame {
    */
   record Work(long term, Orders orders) implements TaskFrame {}
 
-  /** The announcement of a peer that has begun to lead the ledger in a Raft term. */
-  record Leading(long term) implements TaskFrame {}
+  /**
+   * The announcement of a peer that leads the ledger in a Raft term.
+   *
+   * @param restarted whether the leader has just lost the calls and reports of this term
+   */
+  record Leading(long term, boolean restarted) implements TaskFrame {}
 
-  /** The reply of a peer that does not lead the ledger, with the leader that it knows. */
+  /** The reply of a peer that has no desk for the ledger, with the leader that it knows. */
   record NotLeading(Optional<PeerId> leader) implements TaskFrame {}
 
   /**
@@ -61,7 +66,7 @@ sealed interface TaskFrame {
     if (bytes() < PART_BYTES) {
       return List.of(this);
     } else if (this instanceof Calls it) {
-      return split(it.calls(), TaskFrame::bytes).stream().map(part -> new Calls(part)).toList();
+      return split(it.calls(), LedgerCalls::bytesOf).stream().map(part -> new Calls(part)).toList();
     } else if (this instanceof Answers it) {
       return split(it.answers(), TaskFrame::bytes).stream().map(part -> new Answers(part)).toList();
     } else if (this instanceof Report it) {
@@ -88,7 +93,7 @@ sealed interface TaskFrame {
   /** Returns the approximate size of the binary form. */
   private int bytes() {
     if (this instanceof Calls it) {
-      return bytes(it.calls(), TaskFrame::bytes);
+      return bytes(it.calls(), LedgerCalls::bytesOf);
     } else if (this instanceof Answers it) {
       return bytes(it.answers(), TaskFrame::bytes);
     } else if (this instanceof Report it) {
@@ -113,15 +118,6 @@ sealed interface TaskFrame {
 
   private static int bytes(Orders.AwardedTask award) {
     return award.bytes();
-  }
-
-  private static int bytes(Call call) {
-    if (call instanceof Call.Signal signal) {
-      return signal.value().length();
-    } else if (call instanceof Call.Finish finish) {
-      return bytes(finish.result());
-    }
-    return call instanceof Call.Submit submit ? submit.content().length() : 0;
   }
 
   private static int bytes(Answer answer) {
@@ -150,9 +146,9 @@ sealed interface TaskFrame {
     return parts;
   }
 
-  /** Writes the frame. */
-  default Bytes toBytes() {
-    BinaryWriter out = new BinaryWriter(bytes());
+  /** Writes the number of the ledger, and then the frame. */
+  default Bytes toBytes(int ledger) {
+    BinaryWriter out = new BinaryWriter(bytes()).u8(ledger);
     if (this instanceof Calls it) {
       out.u8(CALLS).i32(it.calls().size());
       it.calls().forEach(call -> TaskCodec.write(call, out));
@@ -166,14 +162,18 @@ sealed interface TaskFrame {
     } else if (this instanceof NotLeading it) {
       out.u8(NOT_LEADING).text(it.leader().map(PeerId::value).orElse(""));
     } else if (this instanceof Leading it) {
-      out.u8(LEADING).i64(it.term());
+      out.u8(LEADING).i64(it.term()).u8(it.restarted() ? 1 : 0);
     }
     return out.done();
   }
 
-  /** Reads a frame. */
-  static TaskFrame fromBytes(Bytes bytes) {
+  /** Reads the result of {@link #toBytes}. */
+  static TaskMessage.Received fromBytes(PeerId sender, Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
+    return new TaskMessage.Received(sender, in.u8(), read(in));
+  }
+
+  private static TaskFrame read(BinaryReader in) {
     int kind = in.u8();
     return switch (kind) {
       case CALLS -> {
@@ -196,7 +196,7 @@ sealed interface TaskFrame {
         String leader = in.text();
         yield new NotLeading(leader.isEmpty() ? Optional.empty() : Optional.of(new PeerId(leader)));
       }
-      case LEADING -> new Leading(in.i64());
+      case LEADING -> new Leading(in.i64(), in.flag());
       default ->
           throw new IllegalStateException(
               "a task message has the unknown kind " + kind + "; update this peer");

@@ -1,0 +1,188 @@
+package dev.mesh.task.actor;
+
+import dev.mesh.clock.MeshClock;
+import dev.mesh.lock.Locks;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.desk.Desk;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+
+/**
+ * The auction of one ledger: calls and bids come in, answers and awards go out. Every peer with a
+ * replica of the ledger has this actor, and it has a {@link Desk} while the replica leads. The desk
+ * chooses a task's winner in the turn that accepts the task, so task and award share a commit.
+ *
+ * <p>An auction that fails starts again with a new desk, like the auction of a new leader.
+ */
+final class AuctionActor extends BatchingActor {
+  /** Peers have joined or left, so hash placement needs a new ring. */
+  enum RingChanged implements TaskMessage {
+    NOW
+  }
+
+  /** Work that has finished on another thread, and that only the desk that asked for it may see. */
+  private record Resumed(Desk desk, Runnable work) implements TaskMessage {}
+
+  /**
+   * The parts that an auction consists of.
+   *
+   * @param sessions the sessions under which programs outside the mesh hold tasks
+   */
+  record Parts(LedgerId ledger, DeskHost host, Locks sessions) {}
+
+  private final TaskActors.Environment peer;
+  private final TaskRouter router;
+  private final int ledger;
+  private final DeskHost host;
+  private final Locks sessions;
+  private final InstantSource clock;
+
+  AuctionActor(
+      ActorContext<TaskMessage> context,
+      TaskActors.Environment peer,
+      TaskRouter router,
+      Parts parts) {
+    super(context);
+    this.peer = peer;
+    this.router = router;
+    this.ledger = parts.ledger().number();
+    this.host = parts.host();
+    this.sessions = parts.sessions();
+    this.clock = MeshClock.get(context.getSystem());
+    host.attach(this::scheduleFlush);
+    scheduleFlush();
+  }
+
+  private long now() {
+    return clock.millis();
+  }
+
+  @Override
+  protected void handle(TaskMessage message) {
+    openDesk();
+    Optional<Desk> desk = host.desk();
+    if (desk.isPresent()) {
+      handle(message, desk.get());
+    } else if (message instanceof TaskMessage.Received it) {
+      router.refuse(it);
+    }
+  }
+
+  private void handle(TaskMessage message, Desk desk) {
+    if (message instanceof TaskMessage.Received it) {
+      receive(it.sender(), it.frame(), desk);
+    } else if (message instanceof Resumed it && it.desk() == desk) {
+      it.work().run();
+    } else if (message == RingChanged.NOW) {
+      desk.updateRing(peer.placement().ring().get());
+    } else if (message == TaskMessage.Tidy.NOW) {
+      desk.forgetOld(now());
+      announce(false);
+    }
+  }
+
+  private void receive(PeerId sender, TaskFrame frame, Desk desk) {
+    long now = now();
+    if (frame instanceof TaskFrame.Calls it) {
+      it.calls().forEach(call -> desk.receive(sender, call, now));
+    } else if (frame instanceof TaskFrame.Report it) {
+      desk.receive(it.report(), peer.placement().reputation().applyAsDouble(sender), now);
+    }
+  }
+
+  private void openDesk() {
+    if (host.needsDesk()) {
+      boolean restarted = host.hadDesk();
+      host.open(peer.placement().ring().get(), now());
+      announce(restarted);
+    }
+  }
+
+  /**
+   * Tells all peers that this peer leads the ledger. Peers without a replica cannot learn that from
+   * the log. The announcement is repeated now and then, because an idle worker may have missed it.
+   */
+  private void announce(boolean restarted) {
+    TaskFrame leading = new TaskFrame.Leading(host.term(), restarted);
+    router.send(peer.self(), ledger, leading);
+    for (PeerId other : peer.present().get().live().keySet()) {
+      if (!other.equals(peer.self())) {
+        router.send(other, ledger, leading);
+      }
+    }
+  }
+
+  @Override
+  protected void flush() {
+    openDesk();
+    host.propose();
+    host.desk().ifPresent(this::sendOutput);
+  }
+
+  private void sendOutput(Desk desk) {
+    Desk.Output output = desk.takeOutput();
+    long term = host.term();
+    output.orders().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Work(term, it)));
+    output.answers().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Answers(it)));
+    output.lookups().forEach(it -> resume(desk, host.answer(it), answer -> found(it, answer)));
+  }
+
+  /** Continues in a turn of this actor when a stage has completed. */
+  private <T> void resume(Desk desk, CompletionStage<T> stage, Consumer<T> work) {
+    stage.thenAccept(value -> self.tell(new Resumed(desk, () -> work.accept(value))));
+  }
+
+  private void found(Desk.Lookup lookup, Answer answer) {
+    boolean reopened =
+        lookup instanceof Desk.Lookup.Find find
+            && find.call() instanceof Call.Retry retry
+            && answer instanceof Answer.Found task
+            && host.reopen(find.caller(), retry, task.task(), now());
+    if (!reopened) {
+      router.send(lookup.caller(), ledger, new TaskFrame.Answers(List.of(answer)));
+    }
+  }
+
+  @Override
+  protected void tick() {
+    host.desk()
+        .ifPresent(
+            desk -> {
+              desk.tick(peer.present().get(), now()).ifPresent(it -> check(it, desk));
+              desk.takeRuns().forEach(peer.placement().recordRuns());
+            });
+  }
+
+  /**
+   * Closes the unused sessions of external programs, and tells the desk which of the other sessions
+   * have ended. If that query fails, the next check repeats it.
+   */
+  private void check(Desk.Sessions outside, Desk desk) {
+    outside.unused().forEach(sessions::close);
+    resume(
+        desk,
+        sessions.endedAmong(outside.inUse()),
+        ended -> {
+          if (!ended.isEmpty()) {
+            desk.sessionsEnded(ended);
+          }
+        });
+  }
+
+  @Override
+  protected boolean isIdle() {
+    return host.desk().map(Desk::isIdle).orElse(true);
+  }
+
+  @Override
+  protected void onEnd() {
+    host.detach();
+  }
+}

@@ -1,0 +1,189 @@
+package dev.mesh.task.actor;
+
+import dev.mesh.groups.calls.LeaderService;
+import dev.mesh.lock.Locks;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.machine.tasks.TaskMachine;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.desk.Desk;
+import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.task.service.Executions;
+import dev.mesh.task.service.TaskSettings;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * The door to this peer's task actors, which all run on the event loop of the groups. Thread-safe.
+ *
+ * <pre>
+ * tasks        {@link TasksActor}    starts and supervises the others
+ *   auction-N  {@link AuctionActor}  one for each ledger of which this peer has a replica
+ *   worker     {@link WorkerActor}   bids at all ledgers, and runs the handlers
+ *   calls      {@link CallsActor}    sends the calls of applications, see {@link LedgerClient}
+ * </pre>
+ */
+public final class TaskActors {
+  /**
+   * The services of the peer that the actors use. All of them are thread-safe.
+   *
+   * @param send sends a message to another peer, on the event loop
+   * @param replica returns the status of this peer's replica of a group
+   * @param present returns the live, failed and stopped workers
+   * @param readOnly returns the reason why this peer refuses writes now, if it does
+   */
+  public record Environment(
+      PeerId self,
+      BiConsumer<PeerId, Bytes> send,
+      Supplier<Directory> directory,
+      Function<GroupId, Optional<GroupStatus>> replica,
+      Supplier<WorkerLiveness> present,
+      Supplier<Optional<String>> readOnly,
+      Placement placement) {
+    int ledgers() {
+      return directory.get().ledgers().size();
+    }
+
+    Optional<GroupStatus> replicaOf(int ledger) {
+      return directory.get().ledgers().stream().skip(ledger).findFirst().flatMap(replica);
+    }
+  }
+
+  /**
+   * What an auction knows about peers besides their bids.
+   *
+   * @param reputation returns the reputation of a peer, 0 to 1
+   * @param recordRuns records the results of handlers at a peer
+   * @param ring returns the ring for tasks that are placed by hash
+   */
+  public record Placement(
+      ToDoubleFunction<PeerId> reputation,
+      BiConsumer<PeerId, Desk.RunCounts> recordRuns,
+      Supplier<HashPlacement> ring) {}
+
+  /**
+   * The tasks at this peer's worker.
+   *
+   * @param moved the number of tasks that were given back before they started
+   */
+  public record WorkerLoad(int running, int waiting, long moved) {}
+
+  private final Environment peer;
+  private final TaskSettings settings;
+  private final TaskRouter router;
+  private final Map<GroupId, DeskHost> replicas = new ConcurrentHashMap<>();
+  private volatile Optional<ActorRef<TaskMessage>> parent = Optional.empty();
+  private volatile WorkerLoad load = new WorkerLoad(0, 0, 0);
+
+  public TaskActors(Environment peer, TaskSettings settings) {
+    this.peer = peer;
+    this.settings = settings;
+    this.router = new TaskRouter(peer);
+  }
+
+  /** Creates the client for calls. The mesh must be founded, so that its ledgers are known. */
+  public LedgerClient createClient(OpenCalls calls) {
+    return new LedgerClient(peer, router, calls);
+  }
+
+  /**
+   * Starts the actors below {@code guardian}, which watches them.
+   *
+   * @param started called, on another thread, when {@code client} may be used
+   */
+  public void start(
+      ActorContext<?> guardian,
+      LedgerClient client,
+      WorkerId worker,
+      Executions executions,
+      Locks sessions,
+      Runnable started) {
+    TasksActor.Parts parts =
+        new TasksActor.Parts(
+            new WorkerActor.Parts(worker, settings.slots(), executions, latest -> load = latest),
+            client,
+            replicas,
+            sessions,
+            started);
+    ActorRef<TaskMessage> actor =
+        guardian.spawn(
+            Behaviors.setup(context -> new TasksActor(context, peer, router, parts)),
+            "tasks",
+            TasksActor.LOOP);
+    guardian.watch(actor);
+    parent = Optional.of(actor);
+    onReplicasChanged();
+  }
+
+  /** Processes a message from another peer. Called on the event loop. */
+  public void receive(PeerId sender, Bytes message) {
+    router.deliver(TaskFrame.fromBytes(sender, message));
+  }
+
+  // ---- the ledgers
+
+  /** Returns the service that works beside a new replica of a ledger while the replica leads. */
+  public LeaderService addReplica(GroupId group, TaskMachine machine) {
+    DeskHost host = new DeskHost(machine, settings.ledger());
+    replicas.put(group, host);
+    onReplicasChanged();
+    return host;
+  }
+
+  /** Stops the auction of a group, if the group is a ledger. */
+  public void removeReplica(GroupId group) {
+    if (replicas.remove(group) != null) {
+      onReplicasChanged();
+    }
+  }
+
+  private void onReplicasChanged() {
+    parent.ifPresent(actor -> actor.tell(TasksActor.ReplicasChanged.NOW));
+  }
+
+  /** Tells the actors who leads a ledger in a Raft term. They ignore an older term. */
+  public void updateLeader(int ledger, PeerId leader, long term) {
+    router.deliver(new TaskMessage.Received(leader, ledger, new TaskFrame.Leading(term, false)));
+  }
+
+  /** Gives the auctions the current hash ring. Call this method when peers have joined or left. */
+  public void updateRing() {
+    router.tellAuctions(AuctionActor.RingChanged.NOW);
+  }
+
+  /** Drops old ended tasks and old performance records. Call this method periodically. */
+  public void tidy() {
+    router.tellWorker(TaskMessage.Tidy.NOW);
+    router.tellAuctions(TaskMessage.Tidy.NOW);
+  }
+
+  // ---- the worker
+
+  /** Updates the worker's standing bid, see {@link dev.mesh.protocols.tasks.Worker#offer}. */
+  public void offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
+    router.tellWorker(new WorkerActor.Offer(kinds, capabilities, open, resources));
+  }
+
+  /** Gives all open tasks back to the ledgers, because this peer stops. */
+  public void giveBack() {
+    router.tellWorker(WorkerActor.Command.GIVE_BACK);
+  }
+
+  public WorkerLoad load() {
+    return load;
+  }
+}

@@ -1,0 +1,131 @@
+package dev.mesh.task.calls;
+
+import dev.mesh.clock.MeshClock;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.task.TaskClaims.Claim;
+import dev.mesh.task.actor.LedgerClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Finds tasks for one request of a program outside the mesh. One ledger serves the request.
+ *
+ * <p>If only one ledger can have the tasks, the claim waits there. Otherwise the search tries the
+ * ledgers in turn, from a random one. If none has a task, the search watches all of them, and tries
+ * them again when one reports a task. A watch is a claim for no tasks, so two ledgers never award
+ * tasks to the same request. Thread-safe.
+ */
+final class ClaimSearch {
+  /** A claim that was sent to a ledger. */
+  private record Sent(int ledger, WorkerId worker, CompletableFuture<Answer> answer) {
+    List<AwardedTask> tasks() {
+      return ((Answer.Claimed) answer.join()).tasks();
+    }
+  }
+
+  private final LedgerClient ledgers;
+  private final Claim claim;
+  private final String session;
+  private final long endMillis;
+
+  // Guarded by this object.
+  private final List<Sent> sent = new ArrayList<>();
+  private boolean abandoned;
+
+  ClaimSearch(LedgerClient ledgers, Claim claim, String session) {
+    this.ledgers = ledgers;
+    this.claim = claim;
+    this.session = session;
+    this.endMillis = MeshClock.monotonicMillis() + claim.maxWait().toMillis();
+  }
+
+  /** Returns the claimed tasks; none if the wait is over or the search was abandoned. */
+  CompletionStage<List<AwardedTask>> run() {
+    if (ledgers.count() == 1 || claim.task().isPresent()) {
+      Sent only = send(claim.task().map(ledgers::ledgerOf).orElse(0), claim.max(), claim.maxWait());
+      return only.answer().thenApply(answer -> only.tasks());
+    }
+    return tryFrom(ThreadLocalRandom.current().nextInt(ledgers.count()), ledgers.count());
+  }
+
+  private CompletionStage<List<AwardedTask>> tryFrom(int ledger, int untried) {
+    if (isAbandoned()) {
+      return CompletableFuture.completedStage(List.of());
+    } else if (untried == 0) {
+      return watch();
+    }
+    Sent attempt = send(ledger, claim.max(), Duration.ZERO);
+    return attempt
+        .answer()
+        .thenCompose(
+            answer ->
+                attempt.tasks().isEmpty()
+                    ? tryFrom((ledger + 1) % ledgers.count(), untried - 1)
+                    : CompletableFuture.completedStage(attempt.tasks()));
+  }
+
+  private CompletionStage<List<AwardedTask>> watch() {
+    Duration left = Duration.ofMillis(endMillis - MeshClock.monotonicMillis());
+    if (left.isNegative() || left.isZero()) {
+      return CompletableFuture.completedStage(List.of());
+    }
+    CompletableFuture<?>[] watches =
+        ledgers.all().stream()
+            .map(ledger -> send(ledger, 0, left).answer().thenApply(answer -> ledger))
+            .toArray(CompletableFuture[]::new);
+    return CompletableFuture.anyOf(watches)
+        .whenComplete((ledger, failure) -> endWaits())
+        .thenCompose(ledger -> tryFrom((Integer) ledger, ledgers.count()));
+  }
+
+  private synchronized Sent send(int ledger, int max, Duration wait) {
+    Call.Wanted wanted = new Call.Wanted(claim.kinds(), claim.capabilities(), claim.task(), max);
+    long number = ledgers.nextNumber();
+    WorkerId worker = new WorkerId(new PeerId(claim.worker()), number, Optional.of(session));
+    Duration limited = abandoned ? Duration.ZERO : wait;
+    Call call =
+        new Call.Claim(
+            number, worker, wanted, limited.toMillis(), claim.session().isEmpty(), false);
+    Sent next =
+        new Sent(ledger, worker, ledgers.call(ledger, any -> call, limited).toCompletableFuture());
+    sent.removeIf(it -> it.answer().isDone());
+    sent.add(next);
+    return next;
+  }
+
+  private synchronized boolean isAbandoned() {
+    return abandoned;
+  }
+
+  /** Ends the search, because the program has gone. The search may still return tasks. */
+  synchronized void abandon() {
+    abandoned = true;
+    endWaits();
+  }
+
+  private synchronized void endWaits() {
+    sent.stream().filter(it -> !it.answer().isDone()).forEach(it -> withdraw(it, List.of()));
+  }
+
+  /** Gives back the tasks that {@link #run} has returned, and that the program will never see. */
+  synchronized CompletionStage<Answer> giveBack() {
+    Sent last = sent.get(sent.size() - 1);
+    return withdraw(last, last.tasks().stream().map(AwardedTask::id).toList());
+  }
+
+  private CompletionStage<Answer> withdraw(Sent earlier, List<String> tasks) {
+    return ledgers.call(
+        earlier.ledger(),
+        number -> new Call.Withdraw(number, earlier.worker(), tasks),
+        Duration.ZERO);
+  }
+}

@@ -1,0 +1,90 @@
+package dev.mesh.task.calls;
+
+import dev.mesh.clock.MeshClock;
+import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.task.TaskGroup;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.actor.LedgerClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Counts, awaits and cancels task groups, whose tasks may be in all ledgers.
+ *
+ * <p>The ledgers answer at different moments. A task may add a task to a ledger that has answered
+ * already, and then end. So a group counts as ended only when two rounds of answers agree.
+ */
+final class GroupCalls {
+  /** After the wait is over, a group that seems to have ended gets at most this many rounds. */
+  private static final int MAX_LATE_ROUNDS = 3;
+
+  private final LedgerClient ledgers;
+
+  GroupCalls(LedgerClient ledgers) {
+    this.ledgers = ledgers;
+  }
+
+  /** Returns a group when all its tasks have ended, or after {@code wait}. */
+  CompletionStage<TaskGroup> await(String name, Duration wait) {
+    return await(name, MeshClock.monotonicMillis(), wait, Optional.empty(), MAX_LATE_ROUNDS);
+  }
+
+  private CompletionStage<TaskGroup> await(
+      String name, long startMillis, Duration wait, Optional<TaskGroup> before, int lateRounds) {
+    long left = Math.max(0, wait.toMillis() - (MeshClock.monotonicMillis() - startMillis));
+    return askAll(name, number -> new Call.GetGroup(number, name, left), Duration.ofMillis(left))
+        .thenCompose(
+            group -> {
+              boolean hasEnded = group.open() == 0 && before.equals(Optional.of(group));
+              boolean isOver = left == 0 && (group.open() > 0 || lateRounds == 1);
+              int rounds = left == 0 ? lateRounds - 1 : lateRounds;
+              return ledgers.count() == 1 || hasEnded || isOver
+                  ? CompletableFuture.completedStage(group)
+                  : await(name, startMillis, wait, Optional.of(group), rounds);
+            });
+  }
+
+  /** Cancels the open tasks of a group, and returns the group when they have ended. */
+  CompletionStage<TaskGroup> cancel(String name) {
+    return askAll(name, number -> new Call.CancelGroup(number, name), Duration.ZERO);
+  }
+
+  private CompletionStage<TaskGroup> askAll(String name, Function<Long, Call> make, Duration wait) {
+    Optional<TasksException> refusal = ledgers.refusal();
+    if (refusal.isPresent()) {
+      return CompletableFuture.failedStage(refusal.get());
+    }
+    Optional<Duration> limit = Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT));
+    return Stages.each(ledgers.all(), ledger -> ledgers.open(ledger, make, limit))
+        .thenApply(answers -> sum(name, answers));
+  }
+
+  /** Adds up the answers. Throws if no ledger knows the group. */
+  private static TaskGroup sum(String name, List<Answer> answers) {
+    return answers.stream()
+        .filter(it -> !(it instanceof Answer.Refused no && no.reason() == Answer.Reason.NOT_FOUND))
+        .map(answer -> ((Answer.FoundGroup) LedgerClient.accepted(answer)).group())
+        .map(
+            it ->
+                new TaskGroup(
+                    name, it.open(), it.completed(), it.failed(), it.cancelled(), it.expired()))
+        .reduce(GroupCalls::plus)
+        .orElseThrow(() -> LedgerClient.exception((Answer.Refused) answers.get(0)));
+  }
+
+  private static TaskGroup plus(TaskGroup one, TaskGroup other) {
+    return new TaskGroup(
+        one.name(),
+        one.open() + other.open(),
+        one.completed() + other.completed(),
+        one.failed() + other.failed(),
+        one.cancelled() + other.cancelled(),
+        one.expired() + other.expired());
+  }
+}

@@ -1,0 +1,23 @@
+package dev.mesh.task.service;
+
+/** The texts that a run leaves in its task, whether a peer or an outside program has run it. */
+public final class RunTexts {
+  private static final int MAX_PROGRESS = 200;
+  private static final int MAX_ERROR = 2_000;
+
+  private RunTexts() {}
+
+  /** Returns the error message for a result that is too large. */
+  public static String tooLarge(int bytes, int max) {
+    return "the result has %d bytes, more than mesh.tasks.max-payload = %d; store it elsewhere and return its name"
+        .formatted(bytes, max);
+  }
+
+  public static String shortenError(String error) {
+    return error.length() <= MAX_ERROR ? error : error.substring(0, MAX_ERROR) + "...";
+  }
+
+  public static String shortenProgress(String note) {
+    return note.length() <= MAX_PROGRESS ? note : note.substring(0, MAX_PROGRESS);
+  }
+}
