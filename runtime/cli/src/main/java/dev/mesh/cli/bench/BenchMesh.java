@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import java.util.stream.IntStream;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
@@ -125,6 +126,21 @@ final class BenchMesh implements AutoCloseable {
         .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
   }
 
+  /** Spreads the load over the servers of all peers, and measures the processor time of each peer. */
+  SteadyRun.Outcome measureAll(BenchReport report) {
+    BenchOptions options = report.options();
+    List<Integer> all = IntStream.range(0, mesh.size()).mapToObj(this::awaitPort).toList();
+    List<BenchLoad> loads = new ArrayList<>();
+    for (int peer = 0; peer < Math.min(all.size(), options.outstanding); peer++) {
+      int port = all.get(peer);
+      int share = (options.outstanding + all.size() - 1 - peer) / all.size();
+      loads.add(new BenchClient(() -> port, share, options.payload));
+    }
+    return new SteadyRun(new SpreadLoad(loads), new SteadyRun.Usage(mesh::processorTimes, this::syncs))
+        .listingPeers()
+        .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
+  }
+
   /** Loads the {@link BenchServer} at a port until the peers are warm. */
   void warmUp(IntSupplier port, int outstanding, BenchOptions options) {
     run(port, outstanding, options.payload).warmUp(options.warmUp(MAX_WARM_UP));
@@ -133,7 +149,7 @@ final class BenchMesh implements AutoCloseable {
   private SteadyRun run(IntSupplier port, int outstanding, int payloadBytes) {
     return new SteadyRun(
         new BenchClient(port, outstanding, payloadBytes),
-        new SteadyRun.Usage(mesh::processorTime, this::syncs));
+        new SteadyRun.Usage(mesh::processorTimes, this::syncs));
   }
 
   LocalMesh peers() {

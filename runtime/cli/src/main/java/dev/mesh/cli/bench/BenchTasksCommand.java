@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench;
 
+import java.util.Optional;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
@@ -27,6 +29,7 @@ import picocli.CommandLine.Spec;
     description = "Measure the tasks per second of three peers on this machine.")
 public final class BenchTasksCommand implements Callable<Integer> {
   private static final int PEERS = 3;
+  private static final int MAX_PEERS = 32;
   private static final int RUNS = 5;
 
   /**
@@ -62,6 +65,19 @@ public final class BenchTasksCommand implements Callable<Integer> {
       description = "Number of durable steps of each task (0).")
   private int steps;
 
+  @Option(
+      names = "--peers",
+      paramLabel = "N",
+      description =
+          "Number of peers (3). With this option or --ledgers, every peer submits tasks, and the result lists the processor time of each peer.")
+  private Optional<Integer> peers = Optional.empty();
+
+  @Option(
+      names = "--ledgers",
+      paramLabel = "N",
+      description = "Number of ledgers, each with three replicas (1).")
+  private Optional<Integer> ledgers = Optional.empty();
+
   @Mixin private BenchOptions options;
 
   @Option(names = "--http", description = HttpRun.OPTION)
@@ -72,7 +88,11 @@ public final class BenchTasksCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!failover) {
+    if (isSpread() && (http || failover)) {
+      throw CliException.wrongUsage(
+          "%s does not support --peers and --ledgers; leave them out"
+              .formatted(http ? "--http" : "--failover"));
+    } else if (!failover) {
       return measureRate();
     }
     if (http || options.warmUp.isPresent()) {
@@ -99,10 +119,16 @@ public final class BenchTasksCommand implements Callable<Integer> {
     }
   }
 
-  /** Measures the rate of tasks that run at all three peers. The Java API submits at one peer. */
+  private boolean isSpread() {
+    return peers.isPresent() || ledgers.isPresent();
+  }
+
+  /** Measures the rate of tasks that run at all peers. */
   private int measureRate() {
     options.check(spec);
     BenchOptions.checkRange(spec, "--steps", steps, 0, Steps.MAX);
+    BenchOptions.checkRange(spec, "--peers", peers.orElse(PEERS), PEERS, MAX_PEERS);
+    BenchOptions.checkRange(spec, "--ledgers", ledgers.orElse(1), 1, LedgerId.MAX_COUNT);
     if (http && steps > 0) {
       throw CliException.wrongUsage(
           "--http runs echo tasks, which have no steps; leave out --http or --steps " + steps);
@@ -115,9 +141,14 @@ public final class BenchTasksCommand implements Callable<Integer> {
               client -> new HttpScripts.Tasks(client, options.payload, HttpScripts.WAIT),
               report::print);
     }
-    try (BenchMesh mesh = new BenchMesh(secure, "", "--task-steps", Integer.toString(steps))) {
+    String settings =
+        "mesh.replication { ledgers = %d, ledger-replicas = %d }"
+            .formatted(ledgers.orElse(1), BenchMesh.REPLICAS);
+    try (BenchMesh mesh =
+        new BenchMesh(
+            Folders.createTemporary("bench"), peers.orElse(PEERS), secure, settings, "--task-steps", Integer.toString(steps))) {
       mesh.start();
-      SteadyRun.Outcome outcome = mesh.measure(() -> mesh.awaitPort(0), report);
+      SteadyRun.Outcome outcome = isSpread() ? mesh.measureAll(report) : mesh.measure(() -> mesh.awaitPort(0), report);
       report.print(outcome);
       return outcome.exitCode();
     }

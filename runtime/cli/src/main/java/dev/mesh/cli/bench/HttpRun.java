@@ -73,7 +73,7 @@ final class HttpRun {
         mesh.urls().stream()
             .map(url -> new MeshClient(List.of(url), credentials, Duration.ZERO))
             .toList();
-    SteadyRun.Usage usage = new SteadyRun.Usage(mesh::processorTime, () -> syncs(peers));
+    SteadyRun.Usage usage = new SteadyRun.Usage(mesh::processorTimes, () -> syncs(peers));
     List<HttpScript> clients = IntStream.range(0, options.outstanding).mapToObj(scripts).toList();
     HttpLoad load = new HttpLoad(mesh.urls(), credentials.tls(), clients, DEADLINE);
     try {

@@ -1,5 +1,8 @@
 package dev.mesh.cli.bench;
 
+import java.util.stream.DoubleStream;
+import java.util.List;
+import java.util.stream.IntStream;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import java.time.Duration;
@@ -45,12 +48,13 @@ final class SteadyRun {
     }
   }
 
-  /** The processor time and the number of fsyncs that all peers have used so far. */
-  record Usage(Supplier<Duration> processorTime, LongSupplier syncs) {}
+  /** The processor time of each peer, and the number of fsyncs of all peers, so far. */
+  record Usage(Supplier<List<Duration>> processorTimes, LongSupplier syncs) {}
 
   private final Usage usage;
   private final Consumer<Duration> pause;
   private BenchLoad load;
+  private boolean listsPeers;
 
   /** Takes over a load that has just started. Each run is used once, and closes its load. */
   SteadyRun(BenchLoad load, Usage usage) {
@@ -61,6 +65,12 @@ final class SteadyRun {
     this.load = load;
     this.usage = usage;
     this.pause = pause;
+  }
+
+  /** Makes the outcome list the processor time of each peer. */
+  SteadyRun listingPeers() {
+    listsPeers = true;
+    return this;
   }
 
   /** Only warms the peers up. */
@@ -77,14 +87,24 @@ final class SteadyRun {
     try {
       WarmUp warmUp = warm(bounds, onFirst);
       long syncsBefore = usage.syncs().getAsLong();
-      Duration busyBefore = usage.processorTime().get();
+      List<Duration> busyBefore = usage.processorTimes().get();
       long counterBefore = load.take().lastCounter();
       pause.accept(duration);
       Counted counted = load.take();
-      Duration busy = usage.processorTime().get().minus(busyBefore);
+      List<Duration> busy = usage.processorTimes().get();
       Map<String, Double> costs = new LinkedHashMap<>();
       costs.put("fsyncsPerSecond", (usage.syncs().getAsLong() - syncsBefore) / counted.seconds());
-      costs.put("serverCpuMicrosPerOp", busy.toNanos() / 1e3 / counted.operations());
+      double[] micros =
+          IntStream.range(0, busy.size())
+              .mapToDouble(i -> busy.get(i).minus(busyBefore.get(i)).toNanos() / 1e3 / counted.operations())
+              .toArray();
+      costs.put("serverCpuMicrosPerOp", DoubleStream.of(micros).sum());
+      if (listsPeers) {
+        costs.put("busiestPeerCpuMicrosPerOp", DoubleStream.of(micros).max().orElseThrow());
+        for (int peer = 0; peer < micros.length; peer++) {
+          costs.put("peer%dCpuMicrosPerOp".formatted(peer + 1), micros[peer]);
+        }
+      }
       return new Outcome(warmUp, counted, counterBefore, costs);
     } finally {
       load.close();

@@ -292,11 +292,11 @@ public final class LocalMesh {
     return members.stream().map(seed -> "127.0.0.1:" + seed.port()).toList();
   }
 
-  /** Returns the processor time that all running peers have used, if the platform reports it. */
-  public synchronized Duration processorTime() {
+  /** Returns the processor time that each peer has used; zero if the platform does not report it. */
+  public synchronized List<Duration> processorTimes() {
     return started.stream()
-        .flatMap(process -> process.info().totalCpuDuration().stream())
-        .reduce(Duration.ZERO, Duration::plus);
+        .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))
+        .toList();
   }
 
   public Path folder() {
