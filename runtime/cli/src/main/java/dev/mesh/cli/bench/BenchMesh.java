@@ -1,6 +1,5 @@
 package dev.mesh.cli.bench;
 
-import java.util.stream.IntStream;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
 
 /**
  * The peers of a benchmark, each in a separate process. Gives access to each peer's {@link
@@ -126,7 +126,9 @@ final class BenchMesh implements AutoCloseable {
         .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
   }
 
-  /** Spreads the load over the servers of all peers, and measures the processor time of each peer. */
+  /**
+   * Spreads the load over the servers of all peers, and measures the processor time of each peer.
+   */
   SteadyRun.Outcome measureAll(BenchReport report) {
     BenchOptions options = report.options();
     List<Integer> all = IntStream.range(0, mesh.size()).mapToObj(this::awaitPort).toList();
@@ -136,7 +138,8 @@ final class BenchMesh implements AutoCloseable {
       int share = (options.outstanding + all.size() - 1 - peer) / all.size();
       loads.add(new BenchClient(() -> port, share, options.payload));
     }
-    return new SteadyRun(new SpreadLoad(loads), new SteadyRun.Usage(mesh::processorTimes, this::syncs))
+    return new SteadyRun(
+            new SpreadLoad(loads), new SteadyRun.Usage(mesh::processorTimes, this::syncs))
         .listingPeers()
         .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
   }

@@ -1,16 +1,16 @@
 package dev.mesh.cli.bench;
 
-import java.util.Optional;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -146,9 +146,15 @@ public final class BenchTasksCommand implements Callable<Integer> {
             .formatted(ledgers.orElse(1), BenchMesh.REPLICAS);
     try (BenchMesh mesh =
         new BenchMesh(
-            Folders.createTemporary("bench"), peers.orElse(PEERS), secure, settings, "--task-steps", Integer.toString(steps))) {
+            Folders.createTemporary("bench"),
+            peers.orElse(PEERS),
+            secure,
+            settings,
+            "--task-steps",
+            Integer.toString(steps))) {
       mesh.start();
-      SteadyRun.Outcome outcome = isSpread() ? mesh.measureAll(report) : mesh.measure(() -> mesh.awaitPort(0), report);
+      SteadyRun.Outcome outcome =
+          isSpread() ? mesh.measureAll(report) : mesh.measure(() -> mesh.awaitPort(0), report);
       report.print(outcome);
       return outcome.exitCode();
     }

@@ -1,16 +1,16 @@
 package dev.mesh.cli.bench;
 
-import java.util.stream.DoubleStream;
-import java.util.List;
-import java.util.stream.IntStream;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /**
  * Measures a load twice: in its first seconds, and after a warm-up, because a JVM reaches full
@@ -96,7 +96,8 @@ final class SteadyRun {
       costs.put("fsyncsPerSecond", (usage.syncs().getAsLong() - syncsBefore) / counted.seconds());
       double[] micros =
           IntStream.range(0, busy.size())
-              .mapToDouble(i -> busy.get(i).minus(busyBefore.get(i)).toNanos() / 1e3 / counted.operations())
+              .mapToDouble(
+                  i -> busy.get(i).minus(busyBefore.get(i)).toNanos() / 1e3 / counted.operations())
               .toArray();
       costs.put("serverCpuMicrosPerOp", DoubleStream.of(micros).sum());
       if (listsPeers) {

@@ -292,7 +292,9 @@ public final class LocalMesh {
     return members.stream().map(seed -> "127.0.0.1:" + seed.port()).toList();
   }
 
-  /** Returns the processor time that each peer has used; zero if the platform does not report it. */
+  /**
+   * Returns the processor time that each peer has used; zero if the platform does not report it.
+   */
   public synchronized List<Duration> processorTimes() {
     return started.stream()
         .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))

@@ -48,7 +48,8 @@ class SteadyRunTest {
           @Override
           public void close() {}
         };
-    SteadyRun.Usage usage = new SteadyRun.Usage(() -> List.of(Duration.ofSeconds(second)), () -> 7 * second);
+    SteadyRun.Usage usage =
+        new SteadyRun.Usage(() -> List.of(Duration.ofSeconds(second)), () -> 7 * second);
     return new SteadyRun(load, usage, pause -> second += pause.toSeconds())
         .measure(bounds, Duration.ofSeconds(8), onFirst);
   }

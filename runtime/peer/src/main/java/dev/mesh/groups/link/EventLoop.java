@@ -4,6 +4,8 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.AbstractExecutorService;
@@ -28,6 +30,7 @@ public final class EventLoop extends AbstractExecutorService {
 
   private final EventLoopGroup group;
   private final Thread.UncaughtExceptionHandler onError;
+  private volatile long threadId;
 
   /**
    * @param onError gets an {@link Error} from a task. Netty would only log the error, and an actor
@@ -40,7 +43,11 @@ public final class EventLoop extends AbstractExecutorService {
             1,
             new DefaultThreadFactory(threadName, true, Thread.MAX_PRIORITY),
             NioIoHandler.newFactory());
-    group.execute(() -> CURRENT.set(this));
+    group.execute(
+        () -> {
+          CURRENT.set(this);
+          threadId = Thread.currentThread().getId();
+        });
   }
 
   /**
@@ -64,6 +71,14 @@ public final class EventLoop extends AbstractExecutorService {
                 new IllegalStateException(
                     "the dispatcher %s has another executor than in reference.conf: remove yours"
                         .formatted(DISPATCHER)));
+  }
+
+  /**
+   * Returns the processor time that the loop has used, in nanoseconds; 0 if the JVM cannot tell.
+   */
+  public long processorNanos() {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    return threads.isThreadCpuTimeSupported() ? Math.max(0, threads.getThreadCpuTime(threadId)) : 0;
   }
 
   /** Returns the loop in the form that Netty's channels need. */

@@ -1,11 +1,13 @@
 package dev.mesh.peer.operations;
 
+import dev.mesh.groups.link.EventLoop;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
+import dev.mesh.protocols.directory.LeaderLoad;
 import dev.mesh.security.PeerKeys;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -15,25 +17,33 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Answers {@link HealthCheck}: whether this peer takes work, and the state of its disk and
- * certificate.
+ * Answers {@link HealthCheck}: whether this peer takes work, the state of its disk and certificate,
+ * and whether it limits the rate of tasks.
  */
 public final class PeerHealthActor {
   /** The used share of the disk above which the peer warns. */
   private static final double DISK_WARNING_SHARE = 0.85;
 
   private static final Duration SLOW_SYNC = Duration.ofMillis(100);
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
   private static final int PERCENT = 100;
 
   private final PeerState state;
   private final Store store;
 
   private final Optional<PeerKeys> keys;
+  private Optional<LeaderLoad> load = Optional.empty();
+  private Optional<Finding> busyLeader = Optional.empty();
+
+  private enum Sample {
+    NOW
+  }
 
   private PeerHealthActor(PeerState state, Store store, Optional<PeerKeys> keys) {
     this.keys = keys;
@@ -48,18 +58,39 @@ public final class PeerHealthActor {
 
   /** Creates the actor. It reads the disk's free space, so its dispatcher must allow blocking. */
   public static Behavior<Ask> create(PeerState state, Store store, Optional<PeerKeys> keys) {
-    PeerHealthActor actor = new PeerHealthActor(state, store, keys);
-    return Behaviors.receiveMessage(
-        ask -> {
-          ask.replyTo().tell(new Answer(state.self(), actor.check()));
-          return Behaviors.same();
-        });
+    return Behaviors.setup(
+            context -> {
+              CompletableFuture<EventLoop> loop = EventLoop.of(context.getSystem());
+              PeerHealthActor actor = new PeerHealthActor(state, store, keys);
+              return Behaviors.withTimers(
+                  timers -> {
+                    timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
+                    return Behaviors.receive(Object.class)
+                        .onMessage(Ask.class, actor::answer)
+                        .onMessageEquals(Sample.NOW, () -> actor.sample(loop.join()))
+                        .build();
+                  });
+            })
+        .narrow();
+  }
+
+  private Behavior<Object> answer(Ask ask) {
+    ask.replyTo().tell(new Answer(state.self(), check()));
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> sample(EventLoop loop) {
+    LeaderLoad now = new LeaderLoad(System.nanoTime(), loop.processorNanos(), state.groupsLed());
+    busyLeader = load.flatMap(before -> now.warningSince(before, state.self(), state.directory()));
+    load = Optional.of(now);
+    return Behaviors.same();
   }
 
   private PeerCheck check() {
     List<Finding> warnings = new ArrayList<>();
     fullDisk().ifPresent(warnings::add);
     slowDisk().ifPresent(warnings::add);
+    busyLeader.ifPresent(warnings::add);
     keys.ifPresent(it -> warnings.addAll(it.warnings(state.self(), Instant.now())));
     return new PeerCheck(trouble(), warnings);
   }
