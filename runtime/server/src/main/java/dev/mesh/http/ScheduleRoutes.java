@@ -19,6 +19,7 @@ import dev.mesh.task.schedule.Schedule.Overlap;
 import dev.mesh.task.schedule.ScheduleStatus;
 import dev.mesh.task.schedule.Schedules;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
@@ -84,7 +85,8 @@ final class ScheduleRoutes {
     if (!(json.path("task") instanceof ObjectNode task)) {
       throw missing("task", "{\"kind\":\"echo\"}");
     }
-    Schedule schedule = Schedule.of(name, when, TaskJson.parse(task, mesh.now()));
+    // A schedule keeps only the time until the deadline, which it measures by this machine's clock.
+    Schedule schedule = Schedule.of(name, when, TaskJson.parse(task, Instant.now()));
     return schedule
         .zone(JsonFields.text(json, "zone").map(ScheduleRoutes::zone).orElse(schedule.zone()))
         .missed(choice(json, "missed", Missed.values()).orElse(schedule.missed()))
