@@ -39,11 +39,13 @@ public record Cursor(long next, long movedAt, Span run, Span runBefore, Rewind r
 
   /**
    * Returns the cursor for a clock that has gone back. Times that come again run again, because the
-   * schedule would stand still otherwise. If only one time comes again, it does not run twice.
+   * schedule would stand still otherwise. If only one time comes again, it does not run twice. The
+   * latest time that has passed while the jump was not yet followed runs, too.
    */
   Cursor rewind(Times times, long now) {
-    long first = times.after(now);
-    Span repeated = run.after(now).including(runBefore.after(now));
+    long recent = times.after(now - SteadyClock.MAX_DELAY_MILLIS);
+    long first = recent <= now ? times.latest(recent, now) : recent;
+    Span repeated = run.from(first).including(runBefore.from(first));
     Rewind latest = new Rewind(movedAt, repeated, rewind.count() + 1);
     return first == run.last()
         ? new Cursor(times.after(first), now, run, runBefore, latest)

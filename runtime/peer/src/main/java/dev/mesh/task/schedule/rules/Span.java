@@ -16,9 +16,9 @@ public record Span(long first, long last) {
     return isEmpty() ? other : new Span(Math.min(first, other.first), Math.max(last, other.last));
   }
 
-  /** Returns the part of this span that comes after {@code time}. */
-  Span after(long time) {
-    return last > time ? new Span(Math.max(first, time + 1), last) : EMPTY;
+  /** Returns the part of this span that is not before {@code time}. */
+  Span from(long time) {
+    return last >= time ? new Span(Math.max(first, time), last) : EMPTY;
   }
 
   boolean contains(long time) {

@@ -9,7 +9,13 @@ import java.util.OptionalLong;
  * Thread-safe.
  */
 public final class SteadyClock {
+  /** The clock must be read at least this often, so that it notices a jump. */
+  public static final long READ_INTERVAL_MILLIS = 5_000;
+
   static final long PROBATION_MILLIS = 20_000;
+
+  /** How long after a jump this clock follows at the latest. */
+  static final long MAX_DELAY_MILLIS = PROBATION_MILLIS + 2 * READ_INTERVAL_MILLIS;
 
   /** The largest step of the wall clock that counts as a correction, not as a jump. */
   private static final long TOLERANCE_MILLIS = 5_000;

@@ -7,6 +7,7 @@ import dev.mesh.task.schedule.rules.DueTimes;
 import dev.mesh.task.schedule.rules.Entry;
 import dev.mesh.task.schedule.rules.Event;
 import dev.mesh.task.schedule.rules.ScheduleTable;
+import dev.mesh.task.schedule.rules.SteadyClock;
 import dev.mesh.task.schedule.rules.Submissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,9 +49,6 @@ final class ScheduleShard
 
   /** The most bytes that one step of a schedule adds to a write. */
   private static final int STEP_BYTES = 1100;
-
-  /** The longest sleep. The actor reads the clock at least this often. */
-  private static final long MAX_SLEEP_MILLIS = 5_000;
 
   private static final long RETRY_SLEEP_MILLIS = 500;
 
@@ -223,7 +221,8 @@ final class ScheduleShard
 
   private void idle(ScheduleTable table) {
     submit(table);
-    long longest = submissions.hasFailures() ? RETRY_SLEEP_MILLIS : MAX_SLEEP_MILLIS;
+    long longest =
+        submissions.hasFailures() ? RETRY_SLEEP_MILLIS : SteadyClock.READ_INTERVAL_MILLIS;
     sleep(Math.min(longest, table.nextDue() - peer.readClock().now()));
   }
 

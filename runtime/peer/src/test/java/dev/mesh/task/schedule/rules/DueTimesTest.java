@@ -140,6 +140,7 @@ class DueTimesTest {
     shard.restart();
     assertEquals(60, runFor(0).size());
     shard.clockError = 0;
+    shard.elapsed = 40 * SECOND;
     shard.restart();
     List<Attempt> again = shard.runFor(MINUTE);
     assertEquals(
@@ -156,6 +157,15 @@ class DueTimesTest {
     shard.clockError = 0;
     shard.restart();
     assertEquals(List.of(60L), runFor(MINUTE));
+  }
+
+  @Test
+  void aTimeThatPassesWhileTheClockIsCorrectedStillRuns() {
+    shard.clockError = HOUR;
+    put("5 0 * * *", Missed.NONE);
+    shard.runFor(5 * MINUTE - 10 * SECOND);
+    shard.clockError = 0;
+    assertEquals(List.of(300L), runFor(MINUTE));
   }
 
   @Test
