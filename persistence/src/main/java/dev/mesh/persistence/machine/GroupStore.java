@@ -5,6 +5,7 @@ import dev.mesh.persistence.store.Keyspace;
 import dev.mesh.persistence.store.Records;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.Store.Durability;
+import dev.mesh.persistence.store.StoreReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.util.concurrent.CompletionStage;
@@ -128,6 +129,20 @@ public final class GroupStore {
     byte[] storeKey = GroupKeys.key(group, pointer.generation(), key);
     byte[] record = store.get(Keyspace.MACHINE, storeKey);
     return record == null ? null : GroupView.open(store, format, storeKey, record);
+  }
+
+  /** Passes the readable rows in {@code [from, to)} to the visitor, until it returns false. */
+  public void scan(byte[] from, byte[] to, boolean backwards, GroupView.Visitor visitor) {
+    byte[] first = GroupKeys.key(group, pointer.generation(), from);
+    byte[] end = GroupKeys.key(group, pointer.generation(), to);
+    StoreReader.Visitor rows =
+        (key, record) ->
+            visitor.visit(GroupKeys.machineKey(key), GroupView.open(store, format, key, record));
+    if (backwards) {
+      store.scanBackwards(Keyspace.MACHINE, first, end, rows);
+    } else {
+      store.scan(Keyspace.MACHINE, first, end, rows);
+    }
   }
 
   /** Returns a frozen view of everything that is readable now. Thread-safe. */

@@ -109,8 +109,8 @@ public final class ReadOnlyStore implements StoreReader, AutoCloseable {
   }
 
   @Override
-  public byte[] lastKey(Keyspace keyspace, byte[] from, byte[] to) {
-    return reader.lastKey(keyspace, from, to);
+  public void scanBackwards(Keyspace keyspace, byte[] from, byte[] to, Visitor visitor) {
+    reader.scanBackwards(keyspace, from, to, visitor);
   }
 
   @Override

@@ -7,6 +7,7 @@ import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
@@ -28,9 +29,15 @@ final class RocksOptions implements AutoCloseable {
   // Given as a property, because the Java API has no setter for this option.
   private static final Properties VERIFY_LOGS = new Properties();
 
+  // Compacts a file early if it has long runs of deleted rows, which a scan is slow to step over.
+  private static final Properties COMPACT_DELETIONS = new Properties();
+
   static {
     RocksDB.loadLibrary();
     VERIFY_LOGS.setProperty("track_and_verify_wals_in_manifest", "true");
+    COMPACT_DELETIONS.setProperty(
+        "table_properties_collectors",
+        "{id=CompactOnDeletionCollector;window_size=20000;deletion_trigger=15000}");
   }
 
   private final Cache cache;
@@ -42,7 +49,7 @@ final class RocksOptions implements AutoCloseable {
     cache = new LRUCache(settings.cacheBytes());
     bloom = new BloomFilter(BITS_PER_KEY);
     family =
-        new ColumnFamilyOptions()
+        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(COMPACT_DELETIONS)
             .setWriteBufferSize(settings.writeBufferBytes())
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setTableFormatConfig(
@@ -50,7 +57,10 @@ final class RocksOptions implements AutoCloseable {
                     .setBlockCache(cache)
                     .setBlockSize(BLOCK_BYTES)
                     .setFilterPolicy(bloom)
-                    .setCacheIndexAndFilterBlocks(true));
+                    .setCacheIndexAndFilterBlocks(true)
+                    // Whole, the filter of a file with many small rows would not fit the cache.
+                    .setIndexType(IndexType.kTwoLevelIndexSearch)
+                    .setPartitionFilters(true));
     db =
         DBOptions.getDBOptionsFromProps(VERIFY_LOGS)
             .setCreateIfMissing(true)

@@ -56,8 +56,8 @@ final class RocksReader implements StoreReader.View {
   }
 
   @Override
-  public byte[] lastKey(Keyspace keyspace, byte[] from, byte[] to) {
-    return files.reading(
+  public void scanBackwards(Keyspace keyspace, byte[] from, byte[] to, Visitor visitor) {
+    files.reading(
         () -> {
           try (Slice start = new Slice(from);
               Slice end = new Slice(to);
@@ -65,8 +65,11 @@ final class RocksReader implements StoreReader.View {
                   options().setIterateLowerBound(start).setIterateUpperBound(end);
               RocksIterator iterator = files.iterate(options, keyspace)) {
             iterator.seekToLast();
+            while (iterator.isValid() && visitor.visit(iterator.key(), iterator.value())) {
+              iterator.prev();
+            }
             iterator.status();
-            return iterator.isValid() ? iterator.key() : null;
+            return null;
           } catch (RocksDBException e) {
             throw unreadable(e);
           }

@@ -45,8 +45,22 @@ public interface StoreReader {
     return first[0];
   }
 
+  /** Works like {@link #scan}, from the last key to the first. */
+  void scanBackwards(Keyspace keyspace, byte[] from, byte[] to, Visitor visitor);
+
   /** Returns the last key in {@code [from, to)}, or null if there is none. */
-  byte[] lastKey(Keyspace keyspace, byte[] from, byte[] to);
+  default byte[] lastKey(Keyspace keyspace, byte[] from, byte[] to) {
+    byte[][] last = {null};
+    scanBackwards(
+        keyspace,
+        from,
+        to,
+        (key, value) -> {
+          last[0] = key;
+          return false;
+        });
+    return last[0];
+  }
 
   /** Returns folder, keyspace and key as text, for messages. */
   String describe(Keyspace keyspace, byte[] key);
