@@ -31,6 +31,7 @@
             <configuration>
               <includes>
                 <include>dev/mesh/protocols/simulation/Seed*</include>
+                <include>dev/mesh/protocols/tasks/rows/MemoryRows*</include>
               </includes>
             </configuration>
           </execution>

@@ -238,7 +238,7 @@ public final class OldSettings {
     }
   }
 
-  /** Lowers the heap for open tasks to what the old number of the smallest tasks would take. */
+  /** Lowers the space for open tasks to what the old number of the smallest tasks would take. */
   private void keepMaxOpen() {
     if (!config.hasPath("mesh." + MAX_OPEN)) {
       return;
@@ -249,7 +249,7 @@ public final class OldSettings {
     long bytes =
         Math.max(MIN_OPEN_BYTES, mesh.integer(MAX_OPEN, 1, 1_000_000) * ledgers * MIN_TASK_BYTES);
     String limit = "mesh.tasks.max-open-bytes";
-    if (bytes < config.getBytes(limit)) {
+    if ("auto".equals(config.getAnyRef(limit)) || bytes < config.getBytes(limit)) {
       set(limit, bytes);
       warnings.add(
           new SettingWarning("mesh.%s lowers %s to %d bytes".formatted(MAX_OPEN, limit, bytes)));

@@ -39,7 +39,8 @@ public final class Migrations implements Migrator {
   /** The steps from {@link #OLDEST} to this build's format. */
   private static final List<Step> STEPS =
       List.of(
-          // The logs get commands that a build of format 4 would skip or misread.
+          // The logs get commands that a build of format 4 would skip or misread. The task ledger
+          // gets new rows when it is opened, see LedgerMigration.
           new Step(5, 0, List.of()));
 
   private static final int MIB = 1 << 20;

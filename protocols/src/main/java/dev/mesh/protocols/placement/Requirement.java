@@ -57,6 +57,13 @@ public record Requirement(
     return new BinaryReader(bytes).text();
   }
 
+  /** Reads only the way from the binary form. */
+  public static Way wayOf(Bytes bytes) {
+    BinaryReader in = new BinaryReader(bytes);
+    in.bytes();
+    return in.constant(Way.values());
+  }
+
   public static Requirement fromBytes(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
     String kind = in.text();

@@ -3,10 +3,14 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** The answer of the ledger to a {@link Call}. */
 public sealed interface Answer {
@@ -24,10 +28,10 @@ public sealed interface Answer {
   record Found(long call, TaskView task, boolean existing) implements Answer {}
 
   /**
-   * The tasks that match a {@link Call.ListTasks}, in the order of their ids.
+   * The tasks that match a {@link Call.ListTasks}, in the order of its filter.
    *
    * @param isCut whether the list was truncated to fit into a message. To get the rest, ask for the
-   *     tasks after the last listed id
+   *     tasks that follow the last listed one
    */
   record Listed(long call, List<TaskView> tasks, boolean isCut) implements Answer {
     /** The size after which a list is cut, so that it fits into a message. */
@@ -42,7 +46,86 @@ public sealed interface Answer {
       }
       return new Listed(call, tasks.subList(0, count), count < tasks.size());
     }
+
+    /** Merges the answers of several ledgers. The list ends where the first cut answer ends. */
+    public static Listed merge(List<Listed> parts, Call.Filter filter) {
+      Comparator<TaskView> order =
+          Comparator.comparing(task -> ListKey.of(task.record()), filter.order());
+      Optional<TaskView> cut =
+          parts.stream()
+              .filter(Listed::isCut)
+              .map(it -> it.tasks.get(it.tasks.size() - 1))
+              .min(order);
+      List<TaskView> first =
+          parts.stream()
+              .flatMap(part -> part.tasks.stream())
+              .filter(task -> cut.isEmpty() || order.compare(task, cut.get()) <= 0)
+              .sorted(order)
+              .limit(filter.limit())
+              .toList();
+      return new Listed(0, first, cut.isPresent() && first.size() < filter.limit());
+    }
   }
+
+  /**
+   * The counts of the kinds, in alphabetical order.
+   *
+   * @param isCut whether there are kinds after the last one
+   */
+  record Counted(long call, List<KindCounts> kinds, boolean isCut, Retention retention)
+      implements Answer {
+    /** Merges the answers of several ledgers. The list ends where the first cut answer ends. */
+    public static Counted merge(List<Counted> parts) {
+      SortedMap<String, KindCounts> all = new TreeMap<>();
+      parts.forEach(part -> part.kinds.forEach(it -> all.merge(it.kind(), it, KindCounts::plus)));
+      for (Counted part : parts) {
+        if (part.isCut) {
+          all.tailMap(part.kinds.get(part.kinds.size() - 1).kind() + '\0').clear();
+        }
+      }
+      return new Counted(
+          0,
+          List.copyOf(all.values()),
+          parts.stream().anyMatch(Counted::isCut),
+          parts.stream().map(Counted::retention).reduce(Retention::shorter).orElseThrow());
+    }
+  }
+
+  /**
+   * The state of one kind of task.
+   *
+   * @param oldestWaitMillis for how long the longest-waiting task has lacked only a worker or a
+   *     permit; 0 if there is no such task
+   * @param usedShare how much of the kind's share of the disk its open tasks take, from 0 to 1
+   */
+  record KindCounts(String kind, Counts counts, long oldestWaitMillis, double usedShare) {
+    KindCounts plus(KindCounts other) {
+      return new KindCounts(
+          kind,
+          counts.plus(other.counts),
+          Math.max(oldestWaitMillis, other.oldestWaitMillis),
+          Math.max(usedShare, other.usedShare));
+    }
+  }
+
+  /**
+   * How long a ledger really keeps things now. That is shorter than its settings say when space
+   * runs out.
+   *
+   * @param endedMillis for tasks that have ended without failing
+   * @param idMillis for their ids, which keep the tasks from running a second time
+   */
+  record Retention(long endedMillis, long failedMillis, long idMillis) {
+    Retention shorter(Retention other) {
+      return new Retention(
+          Math.min(endedMillis, other.endedMillis),
+          Math.min(failedMillis, other.failedMillis),
+          Math.min(idMillis, other.idMillis));
+    }
+  }
+
+  /** The ledger has applied all letters of the calling ledger up to this number. */
+  record Delivered(long call, long lastLetter) implements Answer {}
 
   /** The kinds of tasks that are paused now. */
   record Paused(long call, List<String> kinds) implements Answer {}
@@ -102,12 +185,14 @@ public sealed interface Answer {
       return new TaskView(record.brief(), startedAt, progress, why);
     }
 
-    /**
-     * Returns the view without the payload, which the submitter already has, and with only the
-     * beginning of each step's result.
-     */
+    /** Returns the view without the payload, for a caller that has it or does not need it. */
     public TaskView withoutPayload() {
-      return new TaskView(record.withoutData(), startedAt, progress, why);
+      return new TaskView(record.withoutPayload(), startedAt, progress, why);
+    }
+
+    /** Returns the view with only the beginning of each step's result. */
+    public TaskView withPreviews() {
+      return new TaskView(record.withPreviews(), startedAt, progress, why);
     }
 
     /** Returns the approximate size of the binary form. */

@@ -6,10 +6,12 @@ import dev.mesh.protocols.placement.CapabilityMatch;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,7 +53,7 @@ public sealed interface Call {
 
   /**
    * Asks for the state of a task. The ledger answers when the task has ended, or after {@code
-   * waitMillis}.
+   * waitMillis}. Only the answer to this call has the task's payload.
    */
   record Get(long number, String id, long waitMillis) implements Call {
     /** A wait without a limit: about 300 years. */
@@ -101,7 +103,8 @@ public sealed interface Call {
    * @param kinds the kinds that the program can run
    * @param capabilities the capabilities that the program has
    * @param task the only task that the program wants; empty for any task of those kinds
-   * @param max the maximum number of tasks that the program takes at once
+   * @param max the maximum number of tasks that the program takes at once. With 0, the claim only
+   *     watches: it is answered without a task as soon as the program could get one
    */
   record Wanted(Set<String> kinds, Set<String> capabilities, Optional<String> task, int max) {
     public boolean accepts(Requirement requirement) {
@@ -154,22 +157,111 @@ public sealed interface Call {
   /** Cancels the open tasks of a task group. The ledger answers when all of them have ended. */
   record CancelGroup(long number, String group) implements Call {}
 
-  /** Lists tasks in the order of their ids. */
+  /** Lists tasks. */
   record ListTasks(long number, Filter filter) implements Call {}
+
+  /** Asks for the counts of the kinds whose names are greater than {@code after}. */
+  record GetCounts(long number, String after) implements Call {}
+
+  /** Brings letters from another ledger. */
+  record Deliver(long number, Letter.Batch letters) implements Call {}
 
   /**
    * Selects the tasks to list.
    *
    * @param phase only tasks in this phase
-   * @param after only ids greater than this one
+   * @param after the id of the task after which the list goes on
    * @param group only tasks of this task group
+   * @param byTime empty for a list in the order of the ids
    */
-  record Filter(Optional<Phase> phase, int limit, Optional<String> after, Optional<String> group) {
+  record Filter(
+      Optional<Phase> phase,
+      int limit,
+      Optional<String> after,
+      Optional<String> group,
+      Optional<ByTime> byTime) {
+    /** Selects a list in the order of the ids. */
+    public Filter(
+        Optional<Phase> phase, int limit, Optional<String> after, Optional<String> group) {
+      this(phase, limit, after, group, Optional.empty());
+    }
+
+    public Comparator<ListKey> order() {
+      return byTime
+          .map(it -> it.newestFirst() ? ListKey.OLDEST_FIRST.reversed() : ListKey.OLDEST_FIRST)
+          .orElse(ListKey.BY_ID);
+    }
+
+    /** Returns the filter for the next {@code more} tasks after a listed one. */
+    public Filter following(ListKey last, int more) {
+      Optional<ByTime> next = byTime.map(it -> it.following(last.submittedAt()));
+      return new Filter(phase, more, Optional.of(last.id()), group, next);
+    }
+
     public boolean accepts(TaskView task) {
       TaskRecord record = task.record();
-      return (after.isEmpty() || record.id().compareTo(after.get()) > 0)
-          && (phase.isEmpty() || phase.get() == task.phase())
-          && (group.isEmpty() || record.content().readGroup().equals(group));
+      return accepts(task.phase())
+          && accepts(ListKey.of(record))
+          && (group.isEmpty() || record.content().readGroup().equals(group))
+          && (kind().isEmpty() || acceptsKind(record.content().readKind()));
+    }
+
+    public boolean accepts(Phase other) {
+      return phase.isEmpty() || phase.get() == other;
+    }
+
+    /** Returns whether a task with this key is in the range of the list. */
+    public boolean accepts(ListKey key) {
+      return key.submittedAt() >= earliest() && key.submittedAt() <= latest() && isAfterCursor(key);
+    }
+
+    public boolean acceptsKind(String other) {
+      return kind().map(other::equals).orElse(true);
+    }
+
+    private Optional<String> kind() {
+      return byTime.flatMap(ByTime::kind);
+    }
+
+    public boolean isAfterCursor(ListKey key) {
+      long time = byTime.map(ByTime::afterMillis).orElse(0L);
+      return after.isEmpty() || order().compare(key, new ListKey(time, after.get())) > 0;
+    }
+
+    /** Returns the earliest time of submission that a listed task can have. */
+    public long earliest() {
+      return byTime
+          .map(
+              it ->
+                  Math.max(it.since(), after.isEmpty() || it.newestFirst() ? 0 : it.afterMillis()))
+          .orElse(Long.MIN_VALUE);
+    }
+
+    /** Returns the latest time of submission that a listed task can have. */
+    public long latest() {
+      return byTime
+          .map(
+              it ->
+                  after.isPresent() && it.newestFirst()
+                      ? Math.min(it.until() - 1, it.afterMillis())
+                      : it.until() - 1)
+          .orElse(Long.MAX_VALUE);
+    }
+  }
+
+  /**
+   * Orders a list by the time of submission, and selects what only such a list can select. Times
+   * are wall clock milliseconds.
+   *
+   * @param kind only tasks of this kind
+   * @param since only tasks that were submitted at this time or later
+   * @param until only tasks that were submitted before this time
+   * @param afterMillis when the task {@link Filter#after} was submitted
+   */
+  record ByTime(
+      Optional<String> kind, long since, long until, boolean newestFirst, long afterMillis) {
+    ByTime following(long millis) {
+      return new ByTime(kind, since, until, newestFirst, millis);
     }
   }
 
@@ -188,7 +280,7 @@ public sealed interface Call {
       return compareTo(RUNNING) > 0;
     }
 
-    static Phase of(Status end) {
+    public static Phase of(Status end) {
       return valueOf(end.name());
     }
   }

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.tasks.Answer.Reason;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -105,6 +106,8 @@ public final class LedgerCalls {
       return submit.content().length();
     } else if (call instanceof Call.Signal signal) {
       return signal.value().length();
+    } else if (call instanceof Call.Deliver deliver) {
+      return deliver.letters().letters().size() * Letter.MAX_BYTES;
     }
     return call instanceof Call.Finish finish ? finish.result().output().length() : 0;
   }

@@ -6,8 +6,6 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call.Filter;
-import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
@@ -17,14 +15,13 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +45,8 @@ public final class TaskCodec {
   private static final int ASSIGN = 14;
   private static final int LIST_READY = 15;
   private static final int WITHDRAW = 16;
+  private static final int GET_COUNTS = 17;
+  private static final int DELIVER = 18;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -57,13 +56,8 @@ public final class TaskCodec {
   private static final int FOUND_GROUP = 6;
   private static final int CLAIMED = 7;
   private static final int READY = 8;
-
-  /**
-   * The prefix of a capability among the kinds of a {@link Call.ListReady}. The prefix alone says
-   * that the call has capabilities, even if none follows. No kind begins with it, so a leader of an
-   * earlier release answers as if the call had none.
-   */
-  private static final String OFFERS = "+";
+  private static final int COUNTED = 9;
+  private static final int DELIVERED = 10;
 
   private TaskCodec() {}
 
@@ -81,12 +75,13 @@ public final class TaskCodec {
     } else if (call instanceof Call.Retry it) {
       out.u8(RETRY).i64(it.number()).text(it.id());
     } else if (call instanceof Call.ListTasks it) {
-      out.u8(LIST).i64(it.number()).i32(it.filter().limit());
-      out.optionalText(it.filter().phase().map(Phase::name));
-      out.optionalText(it.filter().after());
-      out.optionalText(it.filter().group());
+      QueryCodec.write(it.filter(), out.u8(LIST).i64(it.number()));
+    } else if (call instanceof Call.GetCounts it) {
+      out.u8(GET_COUNTS).i64(it.number()).text(it.after());
+    } else if (call instanceof Call.Deliver it) {
+      it.letters().writeTo(out.u8(DELIVER).i64(it.number()));
     } else if (call instanceof Call.ListReady it) {
-      write(it, out.u8(LIST_READY).i64(it.number()));
+      QueryCodec.write(it, out.u8(LIST_READY).i64(it.number()));
     } else if (call instanceof Call.SetPaused it) {
       out.u8(PAUSE).i64(it.number()).text(it.kind()).flag(it.paused());
     } else if (call instanceof Call.GetPaused it) {
@@ -124,13 +119,10 @@ public final class TaskCodec {
       case GET -> new Call.Get(number, in.text(), in.i64());
       case CANCEL -> new Call.Cancel(number, in.text());
       case RETRY -> new Call.Retry(number, in.text());
-      case LIST -> {
-        int limit = in.i32();
-        Optional<Phase> phase = in.optionalText().map(Phase::valueOf);
-        Optional<String> after = in.optionalText();
-        yield new Call.ListTasks(number, new Filter(phase, limit, after, in.optionalText()));
-      }
-      case LIST_READY -> readListReady(number, in);
+      case LIST -> new Call.ListTasks(number, QueryCodec.readFilter(in));
+      case LIST_READY -> QueryCodec.readListReady(number, in);
+      case GET_COUNTS -> new Call.GetCounts(number, in.text());
+      case DELIVER -> new Call.Deliver(number, Letter.Batch.readFrom(in));
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
@@ -145,31 +137,6 @@ public final class TaskCodec {
       case CANCEL_GROUP -> new Call.CancelGroup(number, in.text());
       default -> throw unknown("call", code);
     };
-  }
-
-  private static void write(Call.ListReady call, BinaryWriter out) {
-    List<String> names = new ArrayList<>(call.kinds());
-    if (call.capabilities().isPresent()) {
-      names.add(OFFERS);
-      call.capabilities().get().forEach(it -> names.add(OFFERS + it));
-    }
-    out.texts(names).optionalText(call.session()).i32(call.limit());
-  }
-
-  private static Call.ListReady readListReady(long number, BinaryReader in) {
-    List<String> names = in.texts();
-    Set<String> kinds = new HashSet<>();
-    Set<String> offered = new HashSet<>();
-    for (String name : names) {
-      if (!name.startsWith(OFFERS)) {
-        kinds.add(name);
-      } else if (!name.equals(OFFERS)) {
-        offered.add(name.substring(OFFERS.length()));
-      }
-    }
-    Optional<Set<String>> capabilities =
-        names.contains(OFFERS) ? Optional.of(offered) : Optional.empty();
-    return new Call.ListReady(number, kinds, capabilities, in.optionalText(), in.i32());
   }
 
   private static void write(Wanted wanted, BinaryWriter out) {
@@ -192,7 +159,7 @@ public final class TaskCodec {
       out.u8(TAKEN).i64(it.call());
     } else if (answer instanceof Answer.Found it) {
       out.u8(FOUND).i64(it.call()).flag(it.existing());
-      write(it.task().withoutPayload(), out);
+      write(it.task().withPreviews(), out);
     } else if (answer instanceof Answer.Listed it) {
       out.u8(LISTED).i64(it.call()).flag(it.isCut());
       out.list(it.tasks(), TaskCodec::write);
@@ -201,6 +168,10 @@ public final class TaskCodec {
           .i64(it.call())
           .list(it.ready(), TaskCodec::write)
           .list(it.held(), TaskCodec::write);
+    } else if (answer instanceof Answer.Counted it) {
+      QueryCodec.write(it, out.u8(COUNTED).i64(it.call()));
+    } else if (answer instanceof Answer.Delivered it) {
+      out.u8(DELIVERED).i64(it.call()).i64(it.lastLetter());
     } else if (answer instanceof Answer.Paused it) {
       out.u8(PAUSED).i64(it.call()).texts(it.kinds());
     } else if (answer instanceof Answer.Claimed it) {
@@ -230,6 +201,8 @@ public final class TaskCodec {
       case FOUND_GROUP -> new Answer.FoundGroup(call, TaskGroup.readFrom(in));
       case READY ->
           new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
+      case COUNTED -> QueryCodec.readCounted(call, in);
+      case DELIVERED -> new Answer.Delivered(call, in.i64());
       case PAUSED -> new Answer.Paused(call, in.texts());
       default -> throw unknown("answer", code);
     };

@@ -66,10 +66,6 @@ public final class Worker {
     this.ledgers = Stream.generate(LedgerReports::new).limit(ledgers).toList();
   }
 
-  public Worker(WorkerId id, int slots, long maxBytes) {
-    this(id, slots, maxBytes, 1);
-  }
-
   /**
    * Updates the standing bid, which is this peer's offer to run tasks.
    *
@@ -103,10 +99,6 @@ public final class Worker {
     orders.stored().forEach(it -> find(it.run()).ifPresent(item -> stored(item, it.name())));
     orders.recalled().forEach(it -> find(it).ifPresent(item -> giveBack(item, withdraw)));
     return stop;
-  }
-
-  public List<AwardId> receive(Orders orders, Predicate<AwardId> withdraw, long now) {
-    return receive(0, orders, withdraw, now);
   }
 
   private Optional<HeldTask> find(AwardId award) {
@@ -205,10 +197,6 @@ public final class Worker {
     return taken;
   }
 
-  public void started(AwardId run, long now) {
-    started(run, now, now);
-  }
-
   /**
    * Records that a handler has started.
    *
@@ -304,17 +292,9 @@ public final class Worker {
     items.values().stream().filter(it -> it.ledger == reports).forEach(it -> it.report(now));
   }
 
-  public void leaderChanged(long now) {
-    leaderChanged(0, now);
-  }
-
   /** Returns the next report to the leader of a ledger, if there is news. */
   public Optional<WorkerReport> report(int ledger, long now) {
     return ledgers.get(ledger).take(id, offer.bid(), held, now);
-  }
-
-  public Optional<WorkerReport> report(long now) {
-    return report(0, now);
   }
 
   // ---- statistics

@@ -12,8 +12,9 @@
  *   <li>the desk writes the result to the log, and then answers the caller.
  * </ol>
  *
- * <p>The package {@code ledger} has the entries of the log and the state that follows from them.
- * This package has the messages, and the parts that every peer has: its calls and its worker.
+ * <p>The package {@code ledger} has the entries of the log, and {@code state} what follows from
+ * them, with {@code ended} for the ended tasks and {@code rows} for the disk. This package has the
+ * messages, and the parts that every peer has: its calls and its worker.
  *
  * <p>All classes here are pure state machines: the host passes in messages, the time and committed
  * entries, and carries out the returned effects. {@code TaskSimulationTest} runs them together

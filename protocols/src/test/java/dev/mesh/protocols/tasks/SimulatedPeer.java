@@ -1,19 +1,18 @@
 package dev.mesh.protocols.tasks;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
-/** A peer in a {@link TaskSimulation}: its cores, its replica of the ledger and its disk. */
+/** A peer in a {@link TaskSimulation}: its worker, and a replica of each ledger. */
 final class SimulatedPeer {
   static final int SLOTS = 4;
 
@@ -28,44 +27,31 @@ final class SimulatedPeer {
   /** The runs that have not ended. */
   final Map<AwardId, SimulatedRun> runs = new HashMap<>();
 
-  KnownLeader knownLeader;
-  LedgerCalls calls;
+  private final List<SimulatedReplica> replicas;
 
-  /** The leader's {@link Desk}, which assigns tasks to workers; null at other peers. */
-  Desk desk;
-
-  final LedgerDisk disk = new LedgerDisk();
-  LedgerState state;
-  int applied;
-  private final SimulatedLog log;
-
-  SimulatedPeer(String name, SimulatedLog log) {
+  SimulatedPeer(String name, List<SimulatedLedger> ledgers) {
     this.id = new PeerId(name);
-    this.log = log;
+    this.replicas = ledgers.stream().map(SimulatedReplica::new).toList();
     start();
   }
 
-  /** Starts the peer. Its last checkpoint and the log have survived; everything else is lost. */
+  SimulatedReplica of(SimulatedLedger ledger) {
+    return replicas.get(ledger.id.number());
+  }
+
   void start() {
-    state = disk.read();
-    applied = disk.appliedEntries();
-    worker = new Worker(new WorkerId(id, incarnation), SLOTS, 1 << 20);
+    replicas.forEach(SimulatedReplica::start);
+    worker = new Worker(new WorkerId(id, incarnation), SLOTS, 1 << 20, replicas.size());
     worker.offer(Set.of("work"), Set.of(), true, 1);
     queue.clear();
     runs.clear();
-    knownLeader = new KnownLeader();
-    calls = new LedgerCalls();
-    desk = null;
   }
 
-  /** Applies the next entry of the log, and returns the verdicts. */
-  Bytes applyNext() {
-    return log.apply(applied++, state);
+  Optional<SimulatedRun> run(AwardId run) {
+    return Optional.ofNullable(runs.get(run));
   }
 
-  void applyAll() {
-    while (applied < log.size()) {
-      applyNext();
-    }
+  boolean withdraw(AwardId run) {
+    return queue.removeIf(it -> it.id().equals(run.id()) && it.token() == run.token());
   }
 }

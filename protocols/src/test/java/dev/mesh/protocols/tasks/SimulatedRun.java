@@ -6,13 +6,14 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -38,8 +39,8 @@ final class SimulatedRun {
   interface Host {
     long now();
 
-    /** Returns the committed state of the ledger. */
-    LedgerState ledger();
+    /** Returns the committed open tasks of the run's ledger. */
+    Map<String, TaskRow> openTasks();
 
     /** Continues after some time, unless the peer has crashed by then. */
     void later(long millis, Runnable next);
@@ -73,7 +74,8 @@ final class SimulatedRun {
 
   /** Returns another open task that does not itself wait for any task. */
   private Optional<String> other() {
-    return host.ledger().openTasks().stream()
+    return host.openTasks().values().stream()
+        .map(TaskRow::record)
         .filter(task -> !task.content().hasPredecessors())
         .map(TaskRecord::id)
         .filter(id -> program(id).isEmpty())
@@ -124,7 +126,9 @@ final class SimulatedRun {
    */
   private void checkOrder(String name) {
     Optional<TaskRecord> task =
-        host.ledger().openTask(award.id()).filter(it -> it.accepts(award.token()));
+        Optional.ofNullable(host.openTasks().get(award.id()))
+            .map(TaskRow::record)
+            .filter(it -> it.accepts(award.token()));
     if (task.isPresent()) {
       Steps stored = task.get().steps();
       assertTrue(stored.find(name).isEmpty(), () -> "step " + name + " runs again: " + task.get());

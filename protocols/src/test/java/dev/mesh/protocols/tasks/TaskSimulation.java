@@ -16,58 +16,63 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
-import dev.mesh.protocols.tasks.ledger.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import java.util.HashMap;
-import java.util.HashSet;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
- * A simulated mesh with a ledger, on one thread and in virtual time. Messages are lost, duplicated
- * and delayed, peers crash and restart from their last checkpoints, and the leader changes. An
- * entry is committed a little after its proposal, unless the leader has changed. The tasks and
- * their invariants are in {@link TaskWorkload}.
+ * A simulated mesh with one to three ledgers, on one thread and in virtual time. Messages are lost,
+ * duplicated and delayed, peers crash and restart from their last checkpoints, leaders change, and
+ * in some runs the wall clock jumps both ways. A burst of tasks makes the lines longer than their
+ * windows. An entry is committed a little after its proposal, unless the leader has changed. The
+ * tasks and their invariants are in {@link TaskWorkload}.
  */
 final class TaskSimulation {
+  private static final long HOUR = 3_600_000;
+  private static final long FAULTY_MILLIS = 4_000;
+
+  /** Pages are dropped for their size, and ids outlast all jumps of the clock. */
   private static final DeskSettings SETTINGS =
-      new DeskSettings(1 << 20, 5_000, 1 << 20, 50, 1_000, 2_000);
+      new DeskSettings(64 << 20, 1 << 20, 100 * HOUR, 100 * HOUR, 100_000, 50, 1_000, 2_000);
 
   /**
-   * A message from a peer to the leader, or back.
+   * A message from a peer to the leader of a ledger, or back.
    *
    * @param term the term of that leader
-   * @param incarnation the incarnation of the receiver; a message for an earlier incarnation is
-   *     lost
+   * @param incarnation the incarnation of the receiver; a message for an earlier one is lost
    */
-  private record Message(long term, long incarnation, Object what) {}
+  private record Message(SimulatedLedger ledger, long term, long incarnation, Object what) {}
 
   private final SeededRandom draws;
   private final EventQueue events = new EventQueue();
   private final Network<Message> network;
+  private final List<SimulatedLedger> ledgers;
   private final Map<PeerId, SimulatedPeer> peers = new TreeMap<>();
   private final TaskWorkload tasks;
   private final HashPlacement ring;
-  private final SimulatedLog log = new SimulatedLog();
-  private long term;
-  private SimulatedPeer leader;
-  private long committedAt;
+  private final boolean clockJumps;
+  private long clockError;
   private boolean faults = true;
   private long trace;
 
   TaskSimulation(long seed) {
     draws = new SeededRandom(seed);
     network = new Network<>(events, draws.fork(), this::receive);
-    tasks = new TaskWorkload(draws.fork());
+    int count = 1 + Math.floorMod(seed, 3);
+    ledgers =
+        IntStream.range(0, count)
+            .mapToObj(i -> new SimulatedLedger(new LedgerId(i, count)))
+            .toList();
+    clockJumps = seed % 2 == 0;
+    tasks = new TaskWorkload(draws.fork(), ledgers, !clockJumps);
     for (String name : List.of("a", "b", "c")) {
-      SimulatedPeer peer = new SimulatedPeer(name, log);
+      SimulatedPeer peer = new SimulatedPeer(name, ledgers);
       peers.put(peer.id, peer);
     }
     ring =
@@ -75,131 +80,154 @@ final class TaskSimulation {
             Ring.of(peers.keySet().stream().collect(Collectors.toMap(peer -> peer, peer -> ""))));
   }
 
+  private Moment now() {
+    return new Moment(10 * HOUR + events.now() + clockError, events.now());
+  }
+
   /** Runs with faults for a while, then without. Returns a hash of all events. */
   long run() {
     network.setFaults(draws.below(10), draws.below(10), draws.between(1, 20));
-    elect();
+    ledgers.forEach(this::elect);
     peers.values().forEach(peer -> events.after(1, () -> tick(peer)));
-    events.after(1, this::submitSome);
+    events.after(1, () -> submit(120));
     events.after(200, this::disturb);
-    events.run(10_000, () -> false);
+    events.run(FAULTY_MILLIS, () -> false);
     faults = false;
+    clockError = 0;
     network.setFaults(0, 0, 1);
-    peers.values().stream().filter(peer -> !peer.up).forEach(this::restart);
-    events.run(60_000, this::isDone);
-    assertTrue(isDone(), () -> "tasks have not ended: " + describe(tasks.unended()));
-    checkReplicas();
+    restartAll();
+    events.run(90_000, this::isDone);
+    assertTrue(isDone(), () -> "tasks have not ended: " + tasks.describeUnended());
+    ledgers.forEach(this::checkReplicas);
     return trace;
   }
 
   private boolean isDone() {
-    return events.now() > 10_000 && leader.state.openTasks().isEmpty() && tasks.unended().isEmpty();
+    return events.now() > FAULTY_MILLIS
+        && ledgers.stream()
+            .allMatch(it -> it.open.isEmpty() && it.state().mail().addressees().isEmpty())
+        && tasks.haveAllEnded();
   }
 
-  private String describe(Set<String> ids) {
-    String first =
-        leader.state.openTasks().stream()
-            .filter(task -> ids.contains(task.id()))
-            .limit(5)
-            .map(TaskRecord::toString)
-            .collect(Collectors.joining("\n"));
-    return ids.size() + " at " + events.now() + ": " + first;
-  }
-
-  /** Checks that all replicas have the same state. */
-  private void checkReplicas() {
-    Set<Object> states = new HashSet<>();
+  /** Checks that all replicas have the same rows, wherever their checkpoints were. */
+  private void checkReplicas(SimulatedLedger ledger) {
+    ledger.leader.of(ledger).checkpoint();
     for (SimulatedPeer peer : peers.values()) {
-      peer.applyAll();
-      states.add(peer.state.checkpoint().counters());
-      assertEquals(0, peer.state.openTasks().size());
+      SimulatedReplica replica = peer.of(ledger);
+      replica.applyAll();
+      replica.checkpoint();
+      assertEquals(ledger.leader.of(ledger).disk.rows, replica.disk.rows, "replicas differ");
+      assertEquals(0, replica.disk.size(Table.LINES) + replica.disk.size(Table.TICKETS));
     }
-    assertEquals(1, states.size(), "replicas differ");
   }
 
   // ---- peers
 
-  private void submitSome() {
+  private void submit(int count) {
     if (faults) {
-      SimulatedPeer peer = draws.pick(List.copyOf(peers.values()));
-      for (int i = draws.below(6); i > 0 && peer.up; i--) {
-        peer.calls.add(tasks.next());
-        flush(peer);
-      }
-      events.after(draws.between(1, 30), this::submitSome);
+      SimulatedPeer peer = draws.pick(up());
+      IntStream.range(0, count).forEach(i -> call(peer, tasks.next(now().wall() - clockError)));
+      flush(peer);
+      events.after(draws.between(1, 60), () -> submit(draws.below(5)));
     }
+  }
+
+  private List<SimulatedPeer> up() {
+    return peers.values().stream().filter(peer -> peer.up).toList();
+  }
+
+  private void call(SimulatedPeer peer, Call call) {
+    peer.of(tasks.ledgerOf(call)).calls.add(call);
   }
 
   private void tick(SimulatedPeer peer) {
     if (peer.up) {
       peer.worker.tick(events.now());
-      peer.calls.tick(events.now());
-      tasks.missingSignals(leader.state).forEach(peer.calls::add);
-      if (draws.chance(30)) {
-        peer.calls.add(tasks.claim(events.now()));
-      }
-      if (peer != leader) {
-        peer.applyAll();
-      }
-      if (draws.chance(5)) {
-        peer.disk.write(peer.state.checkpoint(), peer.applied);
-      }
-      if (peer.desk != null) {
-        peer.desk
-            .tick(present(), events.now())
-            .ifPresent(
-                sessions -> peer.desk.sessionsEnded(tasks.endedSessions(sessions, events.now())));
-        peer.desk.forgetOld(events.now());
-      }
+      tasks.missingSignals().forEach(call -> call(peer, call));
+      ledgers.forEach(ledger -> tick(peer, ledger));
       flush(peer);
     }
     events.after(100, () -> tick(peer));
   }
 
-  private WorkerLiveness present() {
-    Map<PeerId, Long> live = new HashMap<>();
-    peers.values().stream().filter(peer -> peer.up).forEach(it -> live.put(it.id, it.incarnation));
-    return new WorkerLiveness(live, Map.of(), Map.of());
+  private void tick(SimulatedPeer peer, SimulatedLedger ledger) {
+    SimulatedReplica replica = peer.of(ledger);
+    replica.calls.tick(events.now());
+    if (draws.chance(30)) {
+      replica.calls.add(tasks.claim(events.now()));
+    }
+    replica.applyAll();
+    if (draws.chance(20)) {
+      replica.checkpoint();
+    }
+    Desk desk = replica.desk;
+    if (desk != null) {
+      Map<PeerId, Long> live =
+          up().stream().collect(Collectors.toMap(it -> it.id, it -> it.incarnation));
+      desk.tick(new WorkerLiveness(live, Map.of(), Map.of()), now())
+          .ifPresent(sessions -> desk.sessionsEnded(tasks.endedSessions(sessions, events.now())));
+      desk.forgetOld(now());
+    }
   }
 
   /** Sends the messages of a peer, and starts tasks. */
   private void flush(SimulatedPeer peer) {
-    long now = events.now();
+    if (!peer.up) {
+      return;
+    }
     peer.queue.addAll(peer.worker.takeAwards());
     while (peer.runs.size() < SimulatedPeer.SLOTS && !peer.queue.isEmpty()) {
       start(peer, peer.queue.remove());
     }
-    peer.calls.take(now).forEach(call -> toLeader(peer, call));
-    peer.worker.report(now).ifPresent(report -> toLeader(peer, report));
-    if (peer.desk != null) {
-      flushDesk(peer);
+    for (SimulatedLedger ledger : ledgers) {
+      peer.of(ledger)
+          .calls
+          .take(events.now())
+          .forEach(call -> send(peer, ledger.leader.id, ledger, call));
+      peer.worker
+          .report(ledger.id.number(), events.now())
+          .ifPresent(report -> send(peer, ledger.leader.id, ledger, report));
+      if (peer.of(ledger).desk != null) {
+        flushDesk(peer, ledger);
+      }
     }
   }
 
-  private void toLeader(SimulatedPeer from, Object what) {
-    network.send(from.id, leader.id, new Message(term, leader.incarnation, what));
+  private void send(SimulatedPeer from, PeerId to, SimulatedLedger ledger, Object what) {
+    network.send(from.id, to, new Message(ledger, ledger.term, peers.get(to).incarnation, what));
   }
 
   private void start(SimulatedPeer peer, AwardedTask award) {
     trace = trace * 31 + award.id().hashCode() + events.now();
     AwardId id = new AwardId(award.id(), award.token());
-    peer.worker.started(id, events.now());
-    tasks.started(id, leader.state);
+    peer.worker.started(id, now().wall(), events.now());
+    tasks.started(id, events.now());
     SimulatedRun run = new SimulatedRun(award, draws, new RunHost(peer, id));
     peer.runs.put(id, run);
     run.advance();
   }
 
+  /** Continues after some time, unless the peer has crashed by then. */
+  private void later(SimulatedPeer peer, long millis, Runnable next) {
+    long incarnation = peer.incarnation;
+    events.after(
+        millis,
+        () -> {
+          if (peer.up && peer.incarnation == incarnation) {
+            next.run();
+            flush(peer);
+          }
+        });
+  }
+
   private final class RunHost implements SimulatedRun.Host {
     private final SimulatedPeer peer;
     private final AwardId run;
-    private final long incarnation;
     private final long startedAt = events.now();
 
     RunHost(SimulatedPeer peer, AwardId run) {
       this.peer = peer;
       this.run = run;
-      this.incarnation = peer.incarnation;
     }
 
     @Override
@@ -208,20 +236,13 @@ final class TaskSimulation {
     }
 
     @Override
-    public LedgerState ledger() {
-      return leader.state;
+    public Map<String, TaskRow> openTasks() {
+      return tasks.ledgerOf(run.id()).open;
     }
 
     @Override
     public void later(long millis, Runnable next) {
-      events.after(
-          millis,
-          () -> {
-            if (peer.up && peer.incarnation == incarnation) {
-              next.run();
-              flush(peer);
-            }
-          });
+      TaskSimulation.this.later(peer, millis, next);
     }
 
     @Override
@@ -244,148 +265,108 @@ final class TaskSimulation {
     if (!peer.up || (isLate && !(message.what() instanceof Orders))) {
       return;
     }
+    Desk desk = peer.of(message.ledger()).desk;
     if (message.what() instanceof Orders orders) {
-      receive(from, peer, message.term(), orders);
+      receive(from, peer, message, orders);
     } else if (message.what() instanceof Answer answer) {
-      boolean isFinal = peer.calls.answered(answer, events.now());
-      if (isFinal && answer instanceof Answer.Claimed claimed) {
-        claimed.tasks().forEach(award -> runOutside(peer, award));
-      } else {
-        tasks.answered(answer, isFinal).ifPresent(peer.calls::add);
-      }
-    } else if (peer.desk != null && message.term() == term) {
+      receive(peer, message.ledger(), answer);
+    } else if (desk != null && message.term() == message.ledger().term) {
       if (message.what() instanceof WorkerReport report) {
-        peer.desk.receive(report, 0.5, events.now());
+        desk.receive(report, 0.5, now());
       } else {
-        peer.desk.receive(from, (Call) message.what(), events.now());
+        desk.receive(from, (Call) message.what(), now());
       }
     }
     flush(peer);
   }
 
-  /**
-   * Runs a task in a program outside the mesh. If the peer that the program uses crashes, the
-   * program gives up, too.
-   */
-  private void runOutside(SimulatedPeer peer, AwardedTask award) {
-    AwardId run = new AwardId(award.id(), award.token());
-    tasks.started(run, leader.state);
-    long incarnation = peer.incarnation;
-    events.after(
-        draws.chance(10) ? 2_000 : draws.below(100),
-        () -> {
-          if (peer.up && peer.incarnation == incarnation) {
-            peer.calls.add(tasks.finish(run));
-            flush(peer);
-          }
-        });
-  }
-
-  private void receive(PeerId from, SimulatedPeer peer, long leadersTerm, Orders orders) {
-    if (!peer.knownLeader.isOutdated(leadersTerm)) {
-      peer.knownLeader.update(from, leadersTerm);
-      List<AwardId> stopped = peer.worker.receive(orders, run -> withdraw(peer, run), events.now());
-      stopped.forEach(run -> find(peer, run).ifPresent(SimulatedRun::stop));
-      orders.stored().forEach(it -> find(peer, it.run()).ifPresent(run -> run.stored(it.name())));
+  private void receive(SimulatedPeer peer, SimulatedLedger ledger, Answer answer) {
+    if (answer instanceof Answer.Delivered delivered) {
+      Desk sender = peer.of(ledgers.get((int) answer.call())).desk;
+      if (sender != null) {
+        sender.delivered(ledger.id.number(), delivered);
+      }
+      return;
     }
-  }
-
-  private static Optional<SimulatedRun> find(SimulatedPeer peer, AwardId run) {
-    return Optional.ofNullable(peer.runs.get(run));
-  }
-
-  private static boolean withdraw(SimulatedPeer peer, AwardId run) {
-    return peer.queue.removeIf(it -> it.id().equals(run.id()) && it.token() == run.token());
-  }
-
-  // ---- the leader
-
-  private void elect() {
-    List<SimulatedPeer> up = peers.values().stream().filter(peer -> peer.up).toList();
-    if (leader != null) {
-      leader.desk = null;
-    }
-    leader = draws.pick(up);
-    term++;
-    leader.applyAll();
-    leader.desk = new Desk(leader.state, SETTINGS, ring, draws.fork(), events.now());
-    for (SimulatedPeer peer : up) {
-      peer.knownLeader.update(leader.id, term);
-      peer.worker.leaderChanged(events.now());
-      peer.calls.leaderChanged(events.now());
-      events.after(draws.below(5), () -> flushIfUp(peer));
-    }
-  }
-
-  private void flushIfUp(SimulatedPeer peer) {
-    if (peer.up) {
-      flush(peer);
-    }
-  }
-
-  private void flushDesk(SimulatedPeer peer) {
-    if (peer.desk.uncommittedEntries() < 2) {
-      peer.desk.takeEntry().ifPresent(entry -> propose(peer, entry));
-    }
-    Desk.Output turn = peer.desk.takeOutput();
-    turn.answers().forEach((to, all) -> all.forEach(answer -> toPeer(peer, to, answer)));
-    turn.orders().forEach((to, orders) -> toPeer(peer, to, orders));
-    turn.lookups().forEach(lookup -> answer(peer, (Desk.Lookup.Find) lookup));
-  }
-
-  private void toPeer(SimulatedPeer from, PeerId to, Object what) {
-    network.send(from.id, to, new Message(term, peers.get(to).incarnation, what));
-  }
-
-  private void answer(SimulatedPeer peer, Desk.Lookup.Find find) {
-    Bytes records =
-        peer.state
-            .ended()
-            .recordsInMemory(find.page())
-            .orElseGet(() -> peer.disk.records(find.page()));
-    TaskRecord record =
-        EndedTasks.read(records).stream()
-            .filter(task -> task.id().equals(find.id()))
-            .reduce((earlier, latest) -> latest)
-            .orElseThrow();
-    boolean failed = record.end().filter(end -> end.status() == Status.FAILED).isPresent();
-    if (find.call() instanceof Call.Retry retry && failed) {
-      peer.desk.reopen(find.caller(), retry, record, events.now());
+    boolean isFinal = peer.of(ledger).calls.answered(answer, events.now());
+    if (isFinal && answer instanceof Answer.Claimed claimed) {
+      for (AwardedTask award : claimed.tasks()) {
+        AwardId run = new AwardId(award.id(), award.token());
+        tasks.started(run, events.now());
+        later(
+            peer, draws.chance(10) ? 2_000 : draws.below(100), () -> call(peer, tasks.finish(run)));
+      }
     } else {
-      Answer answer = new Answer.Found(find.call().number(), Answer.TaskView.of(record), true);
-      toPeer(peer, find.caller(), answer);
+      tasks.answered(answer, isFinal).ifPresent(call -> call(peer, call));
     }
   }
 
-  private void propose(SimulatedPeer from, Bytes entry) {
-    long proposedIn = term;
-    committedAt = Math.max(committedAt, events.now() + draws.between(1, 5)); // in order
+  private void receive(PeerId from, SimulatedPeer peer, Message message, Orders orders) {
+    KnownLeader leader = peer.of(message.ledger()).knownLeader;
+    if (!leader.isOutdated(message.term())) {
+      leader.update(from, message.term());
+      peer.worker
+          .receive(message.ledger().id.number(), orders, peer::withdraw, events.now())
+          .forEach(run -> peer.run(run).ifPresent(SimulatedRun::stop));
+      orders.stored().forEach(it -> peer.run(it.run()).ifPresent(run -> run.stored(it.name())));
+    }
+  }
+
+  // ---- the leaders
+
+  private void elect(SimulatedLedger ledger) {
+    if (ledger.leader != null) {
+      ledger.leader.of(ledger).desk.close();
+      ledger.leader.of(ledger).desk = null;
+    }
+    ledger.leader = draws.pick(up());
+    ledger.term++;
+    SimulatedReplica replica = ledger.leader.of(ledger);
+    replica.applyAll();
+    replica.desk = new Desk(replica.state, ledger.id, SETTINGS, ring, draws.fork(), now());
+    for (SimulatedPeer peer : up()) {
+      peer.of(ledger).knownLeader.update(ledger.leader.id, ledger.term);
+      peer.of(ledger).calls.leaderChanged(events.now());
+      peer.worker.leaderChanged(ledger.id.number(), events.now());
+      later(peer, draws.below(5), () -> {});
+    }
+  }
+
+  private void flushDesk(SimulatedPeer peer, SimulatedLedger ledger) {
+    Desk desk = peer.of(ledger).desk;
+    if (desk.uncommittedEntries() < 2) {
+      desk.takeEntry().ifPresent(entry -> propose(ledger, entry));
+    }
+    Desk.Output turn = desk.takeOutput();
+    turn.answers().forEach((to, all) -> all.forEach(answer -> send(peer, to, ledger, answer)));
+    turn.orders().forEach((to, orders) -> send(peer, to, ledger, orders));
+    turn.reads().forEach(read -> send(peer, read.caller(), ledger, read.answer().get()));
+    // The number of the call says which desk gets the answer.
+    turn.mail()
+        .forEach(
+            (to, letters) ->
+                send(
+                    peer,
+                    ledgers.get(to).leader.id,
+                    ledgers.get(to),
+                    new Call.Deliver(ledger.id.number(), letters)));
+  }
+
+  private void propose(SimulatedLedger ledger, Bytes entry) {
+    long proposedIn = ledger.term;
+    ledger.committedAt =
+        Math.max(ledger.committedAt, events.now() + draws.between(2, 20)); // in order
     events.after(
-        committedAt - events.now(),
+        ledger.committedAt - events.now(),
         () -> {
-          if (term == proposedIn && from.up) {
-            commit(from, entry);
+          if (ledger.term == proposedIn) {
+            SimulatedReplica replica = ledger.leader.of(ledger);
+            ledger.add(entry);
+            replica.desk.committed(replica.applyNext());
+            tasks.committed(ledger);
+            flush(ledger.leader);
           }
         });
-  }
-
-  private void commit(SimulatedPeer from, Bytes entry) {
-    log.add(entry);
-    Set<String> before = openIds(from);
-    Bytes verdicts = from.applyNext();
-    Set<String> opened = openIds(from);
-    opened.removeAll(before);
-    opened.forEach(tasks::opened);
-    before.removeAll(openIds(from));
-    EndedTasks ended = from.state.ended();
-    before.forEach(
-        id -> tasks.ended(id, ended.mayHaveCompleted(id) ? Status.COMPLETED : Status.FAILED));
-    from.desk.committed(verdicts);
-    flush(from);
-  }
-
-  private static Set<String> openIds(SimulatedPeer peer) {
-    return peer.state.openTasks().stream().map(TaskRecord::id).collect(Collectors.toSet());
   }
 
   // ---- faults
@@ -395,27 +376,26 @@ final class TaskSimulation {
       return;
     }
     int what = draws.below(4);
-    List<SimulatedPeer> up = peers.values().stream().filter(peer -> peer.up).toList();
     if (what == 0) {
-      elect();
-    } else if (what == 1 && up.size() == peers.size()) {
-      crash(draws.pick(up));
+      elect(draws.pick(ledgers));
+    } else if (what == 1 && up().size() == peers.size()) {
+      draws.pick(up()).up = false;
+      ledgers.stream().filter(ledger -> !ledger.leader.up).forEach(this::elect);
     } else if (what == 2) {
-      peers.values().stream().filter(peer -> !peer.up).forEach(this::restart);
+      restartAll();
+    } else if (clockJumps) {
+      clockError = draws.pick(List.of(-HOUR, 0L, HOUR));
     }
-    events.after(draws.between(50, 800), this::disturb);
+    events.after(draws.between(50, 500), this::disturb);
   }
 
-  private void crash(SimulatedPeer peer) {
-    peer.up = false;
-    if (leader == peer) {
-      elect();
+  private void restartAll() {
+    for (SimulatedPeer peer : peers.values()) {
+      if (!peer.up) {
+        peer.up = true;
+        peer.incarnation++;
+        peer.start();
+      }
     }
-  }
-
-  private void restart(SimulatedPeer peer) {
-    peer.up = true;
-    peer.incarnation++;
-    peer.start();
   }
 }

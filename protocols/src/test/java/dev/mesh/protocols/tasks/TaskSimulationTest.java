@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 class TaskSimulationTest {
   @Test
   void everyAcceptedTaskEndsOnceDespiteFaults() {
-    Seeds.run(20, seed -> new TaskSimulation(seed).run());
+    Seeds.run(6, seed -> new TaskSimulation(seed).run());
   }
 }

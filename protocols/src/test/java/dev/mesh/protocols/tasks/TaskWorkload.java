@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
@@ -13,7 +14,7 @@ import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
@@ -22,14 +23,19 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The tasks of a simulated mesh, and the invariants that must hold for them after every step. */
 final class TaskWorkload {
@@ -38,8 +44,15 @@ final class TaskWorkload {
 
   private static final long LEASE = 1_500;
   private static final Limit LIMIT = new Limit("shared", 2, 0);
+  private static final Limit RATE = new Limit("rate", 3, 600);
+
+  /** How much earlier than its commit a leader may have decided that a worker is lost. */
+  private static final long SLACK_MILLIS = 100;
 
   private final SeededRandom draws;
+  private final List<SimulatedLedger> ledgers;
+  private final boolean checksRate;
+  private final List<Long> startsUnderRate = new ArrayList<>();
   private final Map<String, Long> sessionEnds = new HashMap<>();
   private final Map<Long, String> calls = new HashMap<>();
   private final Map<String, Predecessors> predecessors = new HashMap<>();
@@ -50,30 +63,45 @@ final class TaskWorkload {
   /** The tasks that have ended at least once, even if they are running again. */
   private final Set<String> haveEnded = new HashSet<>();
 
-  TaskWorkload(SeededRandom draws) {
+  /**
+   * @param checksRate false if a new leader may take a jump of the wall clock for passed time
+   */
+  TaskWorkload(SeededRandom draws, List<SimulatedLedger> ledgers, boolean checksRate) {
     this.draws = draws;
+    this.ledgers = ledgers;
+    this.checksRate = checksRate;
+  }
+
+  SimulatedLedger ledgerOf(String id) {
+    return ledgers.get(LedgerId.numberOf(id, ledgers.size()));
+  }
+
+  SimulatedLedger ledgerOf(Call call) {
+    return ledgerOf(calls.get(call.number()));
   }
 
   /** Returns the submission of a new task with random properties. */
-  Call.Submit next() {
+  Call.Submit next(long now) {
     long number = calls.size();
     String id = "t" + number;
     String kind = draws.chance(10) ? OUTSIDE : "work";
     Requirement requirement = new Requirement(kind, Set.of(), draws.pick(List.of(Way.values())));
     Predecessors after = new Predecessors(earlier(), draws.chance(20));
+    Limit limit = kind.equals(OUTSIDE) || draws.chance(70) ? LIMIT : RATE;
     TaskSpec spec =
         new TaskSpec(
             requirement.toBytes(),
             draws.below(3),
             draws.chance(20) ? 0 : 100,
-            0,
-            Long.MAX_VALUE,
+            draws.chance(10) ? now + draws.below(2_000) : 0,
+            draws.chance(5) ? now + draws.below(4_000) : Long.MAX_VALUE,
             after,
-            draws.chance(10) ? Optional.of(LIMIT) : Optional.empty(),
+            draws.chance(10) ? Optional.of(limit) : Optional.empty(),
             draws.chance(20) ? Optional.of("group") : Optional.empty());
     calls.put(number, id);
     predecessors.put(id, after);
-    return new Call.Submit(number, id, TaskContent.of(spec, Bytes.utf8(id)), draws.chance(50));
+    Bytes payload = Bytes.wrap(new byte[draws.chance(20) ? 3_000 : 10]);
+    return new Call.Submit(number, id, TaskContent.of(spec, payload), draws.chance(50));
   }
 
   /** Chooses predecessors for a new task. Most tasks have none. */
@@ -139,8 +167,9 @@ final class TaskWorkload {
   }
 
   /** Returns calls that send the signals for which handlers wait. */
-  List<Call> missingSignals(LedgerState state) {
-    return state.openTasks().stream()
+  List<Call> missingSignals() {
+    return open()
+        .map(TaskRow::record)
         .filter(task -> !task.isHeld())
         .filter(
             task ->
@@ -163,40 +192,68 @@ final class TaskWorkload {
     return "done " + id;
   }
 
+  private Stream<TaskRow> open() {
+    return ledgers.stream().flatMap(ledger -> ledger.open.values().stream());
+  }
+
   /** Checks that a task may start. */
-  void started(AwardId run, LedgerState state) {
+  void started(AwardId run, long now) {
     String id = run.id();
     assertTrue(runs.add(run), () -> run + " has started twice");
     Predecessors after = predecessors.get(id);
     for (String predecessor : after.tasks()) {
       Status end = ends.get(predecessor);
+      boolean isOver = haveEnded.contains(predecessor) || ledgerOf(predecessor) != ledgerOf(id);
       assertTrue(
-          end == Status.COMPLETED || (after.anyEnd() && haveEnded.contains(predecessor)),
+          end == Status.COMPLETED || (after.anyEnd() && isOver),
           () -> id + " has started, and its predecessor " + predecessor + ": " + end);
     }
-    long limited =
-        state.openTasks().stream()
-            .filter(TaskRecord::isHeld)
-            .filter(task -> task.content().readSpec().limit().isPresent())
-            .count();
+    TaskRow task = ledgerOf(id).open.get(id);
+    if (checksRate && task != null && holds(task, RATE) && task.record().accepts(run.token())) {
+      startsUnderRate.add(now);
+      startsUnderRate.removeIf(at -> at <= now - RATE.perMillis() + SLACK_MILLIS);
+      assertTrue(startsUnderRate.size() <= RATE.max(), () -> "too many starts: " + startsUnderRate);
+    }
+  }
+
+  private static boolean holds(TaskRow task, Limit limit) {
+    return task.record().isHeld() && task.spec().limit().equals(Optional.of(limit));
+  }
+
+  /** Checks a ledger that has committed an entry, and records which tasks have begun and ended. */
+  void committed(SimulatedLedger ledger) {
+    LedgerState state = ledger.state();
+    state.checkInvariants();
+    Map<String, TaskRow> before = ledger.open;
+    Map<String, TaskRow> after = new TreeMap<>();
+    state.forEachTask(task -> after.put(task.id(), task));
+    after.values().removeIf(task -> !task.record().isOpen());
+    ledger.open = after;
+    after.keySet().stream().filter(id -> !before.containsKey(id)).forEach(this::opened);
+    before.keySet().stream()
+        .filter(id -> !after.containsKey(id))
+        .forEach(
+            id -> ended(id, state.ended().hasCompleted(id) ? Status.COMPLETED : Status.FAILED));
+    long limited = open().filter(task -> holds(task, LIMIT)).count();
     assertTrue(limited <= LIMIT.max(), () -> limited + " tasks run with the limit " + LIMIT);
   }
 
-  void ended(String id, Status status) {
+  private void ended(String id, Status status) {
     haveEnded.add(id);
-    assertEquals(null, ends.put(id, status), () -> id + " has ended twice");
+    assertNull(ends.put(id, status), () -> id + " has ended twice");
   }
 
   /** Records that a task is open, for the first time or again. */
-  void opened(String id) {
+  private void opened(String id) {
     Status before = ends.remove(id);
     assertTrue(before != Status.COMPLETED, () -> id + " runs again though it has completed");
   }
 
-  /** Returns the accepted tasks that have not ended. */
-  Set<String> unended() {
-    Set<String> left = new HashSet<>(accepted);
-    left.removeAll(ends.keySet());
-    return left;
+  boolean haveAllEnded() {
+    return ends.keySet().containsAll(accepted);
+  }
+
+  String describeUnended() {
+    return open().count() + " are open: " + open().limit(5).map(TaskRow::toString).toList();
   }
 }

@@ -95,10 +95,10 @@ public final class Restore {
   private static Map<GroupId, Bytes> tokenRaises(Directory directory) {
     long nowMillis = System.currentTimeMillis();
     long floor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
-    LedgerEntry tasks = new LedgerEntry(nowMillis, 0);
+    LedgerEntry tasks = new LedgerEntry(0);
     tasks.raiseTokens(floor);
     return Map.of(
-        directory.ledger(), CommandBatch.join(List.of(tasks.toBytes())),
+        directory.ledger(), CommandBatch.join(List.of(tasks.toUnstampedBytes(nowMillis))),
         directory.groupNamed(LockService.GROUP).orElseThrow(),
             CommandBatch.join(List.of(new LockCommand.RaiseTokens(floor).toBytes())));
   }

@@ -1,29 +1,20 @@
 package dev.mesh.persistence.machine.tasks;
 
-import dev.mesh.persistence.machine.GroupChanges;
-import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.store.Store;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
-import dev.mesh.protocols.tasks.ledger.EndedTasks.Page;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
-import dev.mesh.protocols.tasks.ledger.LedgerState.Checkpoint;
-import dev.mesh.protocols.tasks.ledger.LedgerState.Counters;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.IdHash;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Tries;
+import dev.mesh.protocols.tasks.state.LedgerImport;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Redistribution;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 
-/**
- * Fills an empty ledger with tasks that keep their times, attempts and fencing tokens, which no log
- * entry can do. The tasks must belong to no task group.
- */
+/** Fills empty ledgers with tasks from elsewhere. All methods block. */
 public final class TaskImport {
   /** The log index of the imported state. */
   public static final long INDEX = 1;
@@ -31,7 +22,7 @@ public final class TaskImport {
   private TaskImport() {}
 
   /**
-   * Stores the ledger's first checkpoint. Blocks.
+   * Stores the tasks of data format 2, which belong to no task group.
    *
    * @param tasks open and ended tasks, whose orders are the numbers from 0 on
    * @param forgotten the ids of ended tasks that are no longer kept; they count as not completed
@@ -39,55 +30,49 @@ public final class TaskImport {
    */
   public static void write(
       Store store, GroupId group, List<TaskRecord> tasks, List<String> forgotten, long nowMillis) {
-    LedgerState state = new LedgerState();
-    forgotten.forEach(id -> addEnded(placeholder(id, nowMillis), state));
-    state.endPage(state.ended().number());
-    state.forget(state.ended().number(), state.ended().firstKnown());
-    tasks.stream()
-        .filter(task -> !task.isOpen())
-        .sorted(Comparator.comparingLong(task -> task.end().orElseThrow().at()))
-        .forEach(task -> addEnded(task, state));
-    state.endPage(state.ended().number());
-    tasks.stream().filter(TaskRecord::isOpen).forEach(state::restore);
-
-    GroupStore rows = GroupStore.open(store, group, TaskStore.FORMAT);
-    GroupChanges changes = rows.changes();
-    TaskStore.write(complete(state.checkpoint(), tasks, nowMillis), changes);
-    rows.commitUpTo(INDEX, changes);
-    rows.barrier().toCompletableFuture().join();
-  }
-
-  private static void addEnded(TaskRecord task, LedgerState state) {
-    state.restore(task);
-    state.end(task.id(), 0, task.end().orElseThrow());
-  }
-
-  /** Returns a record of which only the id remains once its page is dropped. */
-  private static TaskRecord placeholder(String id, long nowMillis) {
-    TaskContent nothing = TaskContent.withUnknownPayload(Bytes.wrap(new byte[] {0}));
-    End end = new End(Status.CANCELLED, Bytes.EMPTY, 0, nowMillis);
-    return new TaskRecord(
-        id, nothing, 0, nowMillis, Optional.empty(), Tries.NONE, Steps.NONE, Optional.of(end));
-  }
-
-  /** Sets the counters that only log entries advance, and the times at which pages are dropped. */
-  private static Checkpoint complete(Checkpoint draft, List<TaskRecord> tasks, long nowMillis) {
+    LedgerRows rows = new LedgerRows(store, group);
+    LedgerState state = new LedgerState(rows);
+    LedgerImport ledger = new LedgerImport(state, () -> rows.writeNow(state, INDEX, List.of()));
     long token =
         tasks.stream().flatMap(it -> it.award().stream()).mapToLong(Award::token).max().orElse(0);
-    Counters paging = draft.counters();
-    Counters counters =
-        new Counters(
-            tasks.size(),
-            token,
-            nowMillis,
-            paging.firstKept(),
-            paging.firstKnown(),
-            paging.currentPage(),
-            List.of());
-    List<Page> pages =
-        draft.pages().stream()
-            .map(page -> new Page(page.number(), nowMillis, page.records(), page.hashes()))
-            .toList();
-    return new Checkpoint(draft.open(), List.of(), pages, draft.groups(), counters);
+    ledger.begin(tasks.size(), token, nowMillis, List.of());
+    EndedTasks ended = state.ended();
+    for (String id : forgotten) {
+      ended.addId(IdHash.of(id), false, nowMillis);
+      ended.endPageIfFull();
+    }
+    ended.endPage(ended.number());
+    ended.forget(ended.number(), ended.bounds().firstKnown());
+    Comparator<TaskRecord> byEnd =
+        Comparator.comparingLong(task -> task.end().map(End::at).orElse(Long.MAX_VALUE));
+    for (TaskRecord task : tasks.stream().sorted(byEnd).toList()) {
+      if (task.isOpen()) {
+        ledger.addOpen(task);
+      } else {
+        ledger.addEnded(task, nowMillis);
+        ended.endPageIfFull();
+      }
+      ledger.storeIfDue();
+    }
+    ended.endPage(ended.number());
+    ledger.store();
+  }
+
+  /**
+   * Shares out the tasks of some ledgers among others, see {@link Redistribution}.
+   *
+   * @param groups the groups of the new ledgers, in the order of their numbers
+   * @param tokenFloor all new fencing tokens are higher than this, and than all old ones
+   */
+  public static void redistribute(
+      List<TaskMachine> sources, Store store, List<GroupId> groups, long tokenFloor) {
+    List<LedgerState> old = sources.stream().map(TaskMachine::state).toList();
+    for (int number = 0; number < groups.size(); number++) {
+      LedgerRows rows = new LedgerRows(store, groups.get(number));
+      LedgerState state = new LedgerState(rows);
+      LedgerId ledger = new LedgerId(number, groups.size());
+      new Redistribution(old, state, ledger, () -> rows.writeNow(state, INDEX, List.of()))
+          .run(tokenFloor);
+    }
   }
 }

@@ -1,10 +1,10 @@
 package dev.mesh.persistence.machine.tasks;
 
-import dev.mesh.persistence.machine.GroupChanges;
 import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotWriter;
 import dev.mesh.persistence.machine.StateMachine;
+import dev.mesh.persistence.migration.LedgerMigration;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
@@ -14,24 +14,27 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.TaskCodec;
-import dev.mesh.protocols.tasks.ledger.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Lookup;
+import dev.mesh.protocols.tasks.state.TaskLists;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
- * The replicated state machine of a task ledger. The state is in memory, and the log makes it
- * durable. When the log has grown long, a checkpoint stores all changes since the previous
- * checkpoint, so that the log can be truncated. A task that is submitted and ends between two
- * checkpoints is therefore never stored in a separate row.
+ * The replicated state machine of a task ledger. The log makes its changes durable. When the log
+ * has grown long, or the changes take much heap, a checkpoint writes them to the ledger's rows, and
+ * the log can be truncated.
  */
 public final class TaskMachine implements StateMachine {
+  private final Store peersStore;
+  private final LedgerRows rows;
   private final GroupStore store;
   private final Executor reads;
   private LedgerState state;
@@ -41,37 +44,35 @@ public final class TaskMachine implements StateMachine {
   /** Whether an entry was applied only in part. Such a state must never be stored. */
   private boolean broken;
 
-  /**
-   * The latest checkpoint's pages of ended tasks, kept here while they cannot be read from disk
-   * yet. The pages become readable with the write numbered {@link #readableAfter}.
-   */
-  private List<EndedTasks.Page> unreadable = List.of();
-
-  private long readableAfter;
+  /** The number of the write with the latest checkpoint; empty once it is known to be readable. */
+  private OptionalLong writing = OptionalLong.empty();
 
   /** Whether another thread is loading the snapshot of another replica. */
   private volatile boolean installing;
 
-  private TaskMachine(GroupStore store, Executor reads) {
-    this.store = store;
+  private TaskMachine(Store peersStore, GroupId group, Executor reads) {
+    this.peersStore = peersStore;
+    this.rows = new LedgerRows(peersStore, group);
+    this.store = rows.store;
     this.reads = reads;
     load();
+    LedgerMigration.run(rows, state, obsolete -> rows.writeNow(state, appliedIndex, obsolete));
   }
 
   /**
-   * Opens the ledger of a group, and reads its last checkpoint from disk.
+   * Opens the ledger of a group, as of its last checkpoint. Blocks.
    *
    * @param reads the executor for later reads from disk
    */
   public static TaskMachine open(Store store, GroupId group, Executor reads) {
-    return new TaskMachine(GroupStore.open(store, group, TaskStore.FORMAT), reads);
+    return new TaskMachine(store, group, reads);
   }
 
   private void load() {
-    state = TaskStore.read(store);
+    state = new LedgerState(rows);
     appliedIndex = store.appliedIndex();
     storedIndex = appliedIndex;
-    unreadable = List.of();
+    writing = OptionalLong.empty();
   }
 
   /** Returns the live state. Use it only on the machine's thread, and do not change it. */
@@ -94,6 +95,9 @@ public final class TaskMachine implements StateMachine {
   @Override
   public List<Bytes> apply(long index, List<Bytes> commands) {
     checkFollows(index);
+    if (state.checkpointUrgency() >= 1) {
+      requestSnapshot(false);
+    }
     broken = true;
     List<Bytes> verdicts = new ArrayList<>(commands.size());
     commands.forEach(entry -> verdicts.add(state.apply(entry)));
@@ -106,7 +110,7 @@ public final class TaskMachine implements StateMachine {
   public void advance(long index) {
     checkFollows(index);
     appliedIndex = index;
-    freePages();
+    freeWritten();
   }
 
   private void checkFollows(long index) {
@@ -121,7 +125,10 @@ public final class TaskMachine implements StateMachine {
 
   @Override
   public CompletionStage<Void> whenWritable() {
-    return store.whenWritable();
+    boolean mustWaitForDisk = writing.isPresent() && state.checkpointUrgency() >= 2;
+    return mustWaitForDisk && store.lastWritten() < writing.getAsLong()
+        ? store.barrier()
+        : store.whenWritable();
   }
 
   /** Writes a checkpoint, unless the state is broken or about to be replaced. */
@@ -130,29 +137,30 @@ public final class TaskMachine implements StateMachine {
     if (installing || broken) {
       return;
     }
-    freePages();
-    if (appliedIndex > storedIndex && unreadable.isEmpty()) {
-      LedgerState.Checkpoint checkpoint = state.checkpoint();
-      GroupChanges changes = store.changes();
-      TaskStore.write(checkpoint, changes);
-      readableAfter = store.commitUpTo(appliedIndex, changes);
-      unreadable = checkpoint.pages();
+    freeWritten();
+    if (appliedIndex > storedIndex && writing.isEmpty()) {
+      writing = OptionalLong.of(rows.write(state, appliedIndex, List.of()));
       storedIndex = appliedIndex;
     }
   }
 
-  private void freePages() {
-    if (!unreadable.isEmpty() && store.lastWritten() >= readableAfter) {
-      state.ended().stored(unreadable);
-      unreadable = List.of();
+  private void freeWritten() {
+    if (writing.isPresent() && store.lastWritten() >= writing.getAsLong()) {
+      state.checkpointWritten();
+      writing = OptionalLong.empty();
     }
   }
 
   // ---- reading
 
-  /** Returns a reader of the ended tasks. Call this on the machine's thread. */
-  public EndedReader ended() {
-    return new EndedReader(state.ended(), store, reads);
+  /** Makes an answer that needs the disk, on another thread. */
+  public CompletionStage<Answer> read(Supplier<Answer> answer) {
+    return CompletableFuture.supplyAsync(answer, reads);
+  }
+
+  /** Returns the free space on the disk of this replica. */
+  public long freeDiskBytes() {
+    return peersStore.folder().toFile().getUsableSpace();
   }
 
   /** Answers a read-only {@link Call}. The answer lacks the details that only the leader knows. */
@@ -172,23 +180,18 @@ public final class TaskMachine implements StateMachine {
   }
 
   private CompletionStage<Answer> answer(Call call) {
+    Function<TaskRow, TaskView> view = task -> TaskView.of(task.record());
+    Lookup lookup;
     if (call instanceof Call.ListTasks list) {
-      List<TaskView> open =
-          state.openTasks().stream()
-              .map(TaskView::of)
-              .filter(list.filter()::accepts)
-              .sorted(Comparator.comparing(view -> view.record().id()))
-              .limit(list.filter().limit())
-              .toList();
-      return ended().complete(list, open);
+      lookup = TaskLists.list(state, list, view);
     } else if (call instanceof Call.Get get) {
-      Optional<TaskRecord> open = state.openTask(get.id());
-      return open.isPresent()
-          ? CompletableFuture.completedStage(
-              new Answer.Found(get.number(), TaskView.of(open.get()), true))
-          : ended().find(get, get.id(), state.ended().pageOf(get.id()));
+      lookup = Lookup.find(state, get, get.id(), view);
+    } else {
+      throw new IllegalArgumentException("not a read-only call: " + call);
     }
-    throw new IllegalArgumentException("not a read-only call: " + call);
+    return lookup.readsDisk()
+        ? read(lookup.answer())
+        : CompletableFuture.completedStage(lookup.answer().get());
   }
 
   // ---- snapshots

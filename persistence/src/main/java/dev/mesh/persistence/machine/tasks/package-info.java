@@ -1,6 +1,6 @@
 /**
- * The state machine of a task ledger: a {@link dev.mesh.protocols.tasks.ledger.LedgerState} in
- * memory, with checkpoints in the peer's store. Begin with {@link TaskMachine}.
+ * The state machine of a task ledger: a {@link dev.mesh.protocols.tasks.state.LedgerState} with its
+ * rows in the peer's store. Begin with {@link TaskMachine}.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.persistence.machine.tasks;

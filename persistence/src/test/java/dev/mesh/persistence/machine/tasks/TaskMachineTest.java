@@ -23,11 +23,14 @@ import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import java.nio.file.Path;
@@ -44,7 +47,8 @@ class TaskMachineTest {
   private static final PeerId CALLER = new PeerId("caller");
   private static final Executor HERE = Runnable::run;
   private static final DeskSettings SETTINGS =
-      new DeskSettings(1 << 20, 60_000, 1 << 20, 100, 1_000, 2_000);
+      new DeskSettings(1 << 20, 1 << 20, 60_000, 60_000, 1 << 20, 100, 1_000, 2_000);
+  private static final Moment NOW = new Moment(1_000, 0);
 
   @TempDir Path folder;
   private long calls;
@@ -56,8 +60,13 @@ class TaskMachineTest {
   private void apply(TaskMachine machine, Call call) {
     Desk desk =
         new Desk(
-            machine.state(), SETTINGS, new HashPlacement(Ring.of(Map.of())), bound -> 0, 1_000);
-    desk.receive(CALLER, call, 1_000);
+            machine.state(),
+            LedgerId.ONLY,
+            SETTINGS,
+            new HashPlacement(Ring.of(Map.of())),
+            bound -> 0,
+            NOW);
+    desk.receive(CALLER, call, NOW);
     desk.takeEntry().ifPresent(entry -> machine.apply(machine.appliedIndex() + 1, List.of(entry)));
   }
 
@@ -108,9 +117,14 @@ class TaskMachineTest {
 
   @Test
   void storesNothingOfAnEntryThatItCanReadOnlyInPart() {
-    LedgerEntry entry = new LedgerEntry(1_000, 64);
+    LedgerEntry entry = new LedgerEntry(64);
     entry.pause("work", true);
-    Bytes longer = new BinaryWriter(64).append(entry.toBytes()).u8(99).text("").done();
+    Bytes longer =
+        new BinaryWriter(64)
+            .append(entry.toBytes(Stamp.ZERO, LedgerId.ONLY))
+            .u8(99)
+            .text("")
+            .done();
     try (Store store = Store.open(folder, StoreFixtures.settings())) {
       TaskMachine machine = open(store);
       submit(machine, "t");
@@ -185,6 +199,36 @@ class TaskMachineTest {
                 assertEquals(machine.storedIndex(), copy.appliedIndex());
               });
       assertEquals(List.of("ended", "t"), list(copy, Optional.empty()));
+    }
+  }
+
+  @Test
+  void storesABacklogOnItsOwnAndListsItNewestFirst() {
+    try (Store store = Store.open(folder, StoreFixtures.settings())) {
+      TaskMachine machine = open(store);
+      submit(machine, "first");
+      TaskContent content = machine.state().openTask("first").orElseThrow().content();
+      for (int index = 2; index <= 12; index++) {
+        LedgerEntry entry = new LedgerEntry(0);
+        for (int i = 0; i < 1_000; i++) {
+          entry.submit("t" + index + "-" + (1_000 + i), content, Optional.empty());
+        }
+        machine.apply(
+            index, List.of(entry.toBytes(new Stamp(1_000 + index, 1_000), LedgerId.ONLY)));
+      }
+      assertEquals(11, machine.storedIndex());
+    }
+    try (Store store = Store.open(folder, StoreFixtures.settings())) {
+      Call.ByTime newest = new Call.ByTime(Optional.of("work"), 0, Long.MAX_VALUE, true, 0);
+      Call.Filter filter =
+          new Call.Filter(
+              Optional.empty(), 2, Optional.empty(), Optional.empty(), Optional.of(newest));
+
+      Answer.Listed list = (Answer.Listed) ask(open(store), new Call.ListTasks(0, filter));
+
+      assertEquals(
+          List.of("t11-1999", "t11-1998"),
+          list.tasks().stream().map(it -> it.record().id()).toList());
     }
   }
 

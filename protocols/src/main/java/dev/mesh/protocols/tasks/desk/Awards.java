@@ -5,12 +5,13 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -89,17 +90,28 @@ final class Awards {
    * worker. May ask for the task back if it has not started, see {@link TaskQueue#shouldRecall}.
    */
   void onRunning(WorkerAccount worker, Running running, long now) {
-    boolean valid =
-        state.openTask(running.id()).filter(it -> it.accepts(running.token())).isPresent();
-    if (valid) {
-      lastReports.put(
-          running.id(),
-          new LastReport(running.token(), running.startedAt(), running.progress(), now, 0));
-      if (running.startedAt() == 0 && queue.shouldRecall(running.id(), worker)) {
-        worker.recall(running.id(), running.token());
-      }
-    } else {
+    Optional<TaskRow> task =
+        state.findBrief(running.id()).filter(it -> it.record().accepts(running.token()));
+    if (task.isEmpty()) {
       worker.revoke(running.id(), running.token());
+      return;
+    }
+    lastReports.put(
+        running.id(),
+        new LastReport(running.token(), running.startedAt(), running.progress(), now, 0));
+    if (running.startedAt() > 0) {
+      recordStart(running.id(), running.token(), running.startedAt());
+    } else if (queue.shouldRecall(task.get(), worker)) {
+      worker.recall(running.id(), running.token());
+    }
+  }
+
+  /** Writes the start of a task to the log, if a rate limit needs it. */
+  private void recordStart(String id, long token, long startedAt) {
+    if (state.heldTask(id).filter(TaskRow::awaitsStart).isPresent()) {
+      Drafts.Draft draft = desk.draft();
+      draft.entry.started(id, token, startedAt);
+      draft.then(verdict -> {});
     }
   }
 
@@ -123,23 +135,21 @@ final class Awards {
   Set<String> check(WorkerLiveness present, long now) {
     Set<String> sessions = new HashSet<>();
     Set<PeerId> holders = new HashSet<>();
-    for (TaskRecord task : state.openTasks()) {
-      if (task.isHeld()) {
-        WorkerId holder = task.award().orElseThrow().worker();
-        if (holder.isOutside()) {
-          sessions.add(holder.session().orElseThrow());
-          continue;
-        }
-        holders.add(holder.peer());
-        long away = away(holder.peer(), present, now);
-        if (present.hasStopped(holder) && away >= STOPPED_AFTER_MILLIS) {
-          String why = "peer " + holder.peer() + " stopped";
-          giveBack(task.id(), task.award().orElseThrow().token(), false, why);
-        } else if (isLost(holder, present, away)) {
-          lose(task);
-        } else {
-          checkReport(task, holder, now);
-        }
+    for (TaskRecord task : state.heldTasks()) {
+      WorkerId holder = task.award().orElseThrow().worker();
+      if (holder.isOutside()) {
+        sessions.add(holder.session().orElseThrow());
+        continue;
+      }
+      holders.add(holder.peer());
+      long away = away(holder.peer(), present, now);
+      if (present.hasStopped(holder) && away >= STOPPED_AFTER_MILLIS) {
+        String why = "peer " + holder.peer() + " stopped";
+        takeBack(task, false, why);
+      } else if (isLost(holder, present, away)) {
+        lose(task);
+      } else {
+        checkReport(task, holder, now);
       }
     }
     awaySince.keySet().retainAll(holders);
@@ -148,12 +158,10 @@ final class Awards {
 
   /** Takes back the tasks that programs held under sessions that have ended. */
   void loseSessions(Set<String> ended) {
-    for (TaskRecord task : state.openTasks()) {
-      if (task.isHeld()) {
-        WorkerId holder = task.award().orElseThrow().worker();
-        if (holder.session().filter(ended::contains).isPresent()) {
-          lose(task, true, "the lease of worker %s has ended".formatted(holder.peer()));
-        }
+    for (TaskRecord task : state.heldTasks()) {
+      WorkerId holder = task.award().orElseThrow().worker();
+      if (holder.session().filter(ended::contains).isPresent()) {
+        lose(task, true, "the lease of worker %s has ended".formatted(holder.peer()));
       }
     }
   }
@@ -186,7 +194,8 @@ final class Awards {
   private void checkReport(TaskRecord task, WorkerId holder, long now) {
     Award award = task.award().orElseThrow();
     Optional<LastReport> lastReport = lastReport(task);
-    long silent = now - Math.max(award.at(), lastReport.map(LastReport::at).orElse(0L));
+    // After a jump of the wall clock, the award is sent again at once, which does no harm.
+    long silent = lastReport.map(it -> now - it.at()).orElse(Math.abs(desk.wall() - award.at()));
     boolean reported = lastReport.isPresent() && lastReport.get().sent() == 0;
     if (silent < (reported ? RESEND_REPORTED_AFTER_MILLIS : RESEND_UNREPORTED_AFTER_MILLIS)) {
       return;
@@ -195,7 +204,7 @@ final class Awards {
     if (sent > MAX_SENT) {
       boolean ran = lastReport.get().startedAt() > 0;
       String why = ran ? "peer %s no longer reports it" : "peer %s did not take it";
-      giveBack(task.id(), award.token(), ran, why.formatted(holder.peer()));
+      takeBack(task, ran, why.formatted(holder.peer()));
     } else {
       long startedAt = lastReport.map(LastReport::startedAt).orElse(0L);
       lastReports.put(
@@ -211,14 +220,12 @@ final class Awards {
    * them.
    */
   void loseBefore(WorkerId worker) {
-    for (TaskRecord task : state.openTasks()) {
-      if (task.isHeld()) {
-        WorkerId holder = task.award().orElseThrow().worker();
-        if (!holder.isOutside()
-            && holder.peer().equals(worker.peer())
-            && holder.incarnation() < worker.incarnation()) {
-          lose(task);
-        }
+    for (TaskRecord task : state.heldTasks()) {
+      WorkerId holder = task.award().orElseThrow().worker();
+      if (!holder.isOutside()
+          && holder.peer().equals(worker.peer())
+          && holder.incarnation() < worker.incarnation()) {
+        lose(task);
       }
     }
   }
@@ -239,10 +246,17 @@ final class Awards {
       String error =
           "%s workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
       desk.end(
-          task, token, new End(Status.FAILED, Bytes.utf8(error), 0, desk.now()), verdict -> {});
+          task, token, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), verdict -> {});
     } else {
-      giveBack(task.id(), token, ran, why);
+      takeBack(task, ran, why);
     }
+  }
+
+  /** Takes a task from a worker that has not returned it, and so may have started it just now. */
+  private void takeBack(TaskRecord task, boolean lost, String why) {
+    long token = task.award().orElseThrow().token();
+    recordStart(task.id(), token, desk.wall());
+    giveBack(task.id(), token, lost, why);
   }
 
   /**
@@ -250,14 +264,15 @@ final class Awards {
    * wait for another worker.
    */
   void giveBack(String id, long token, boolean lost, String why) {
+    queue.withhold(id);
     Drafts.Draft draft = desk.draft();
     draft.entry.giveBack(id, token, lost, why);
     draft.then(
         verdict -> {
           if (verdict == Verdict.DONE) {
             lastReports.remove(id);
-            queue.addReturned(id);
           }
+          queue.resumeSoon(id);
         });
   }
 }

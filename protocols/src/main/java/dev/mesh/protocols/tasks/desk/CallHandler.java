@@ -1,6 +1,5 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
@@ -8,13 +7,13 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.Optional;
 import java.util.Set;
 
@@ -22,33 +21,24 @@ import java.util.Set;
 final class CallHandler {
   private final Desk desk;
   private final LedgerState state;
-  private final TaskQueue queue;
+  private final Desk.Parts parts;
   private final Awards awards;
-  private final Results results;
-  private final Waiters waiters;
   private final Replies replies;
+  private final Waiters waiters;
   private final Submissions submissions;
   private final TaskGroupWaiters groupWaiters;
   private final Timers overdue = new Timers();
   private final Claims claims;
 
-  CallHandler(
-      Desk desk,
-      LedgerState state,
-      long maxOpenBytes,
-      TaskQueue queue,
-      Awards awards,
-      Results results,
-      Replies replies) {
+  CallHandler(Desk desk, LedgerState state, Desk.Parts parts) {
     this.desk = desk;
     this.state = state;
-    this.queue = queue;
-    this.awards = awards;
-    this.results = results;
-    this.replies = replies;
+    this.parts = parts;
+    this.awards = parts.awards();
+    this.replies = parts.replies();
     this.waiters = new Waiters(replies::answer);
-    this.submissions = new Submissions(desk, state, maxOpenBytes, queue, waiters, replies);
-    this.claims = new Claims(state, queue, replies::answer);
+    this.submissions = new Submissions(desk, state, parts, waiters);
+    this.claims = new Claims(state, parts.queue(), replies::answer);
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
   }
 
@@ -57,7 +47,7 @@ final class CallHandler {
    * Claims}.
    */
   void assignClaimed() {
-    claims.assign();
+    claims.assign(desk.now());
   }
 
   Set<String> takeUnusedSessions(Set<String> inUse) {
@@ -72,10 +62,8 @@ final class CallHandler {
   /** Answers the calls whose wait is over. */
   void tick(long now) {
     groupWaiters.tick(now);
-    claims.tick(now);
-    overdue.fire(
-        now,
-        id -> state.openTask(id).ifPresent(it -> waiters.answerOverdue(replies.view(it), now)));
+    claims.assign(now);
+    overdue.fire(now, id -> open(id).ifPresent(it -> waiters.answerOverdue(replies.view(it), now)));
   }
 
   /** Answers the calls that wait for the end of a task or of its group. */
@@ -116,22 +104,23 @@ final class CallHandler {
     } else if (call instanceof Call.GetGroup it) {
       getGroup(caller, it, it.group(), it.waitMillis());
     } else if (call instanceof Call.CancelGroup it) {
-      cancelGroup(it.group());
+      parts.chores().cancelGroup(it.group());
       getGroup(caller, it, it.group(), Call.Get.UNTIL_END);
     }
   }
 
+  private Optional<TaskRow> open(String id) {
+    return state.find(id).filter(task -> task.record().isOpen());
+  }
+
   private void get(PeerId caller, Call.Get call) {
-    Optional<TaskRecord> task = state.openTask(call.id());
-    if (task.isEmpty()) {
-      replies.lookUp(caller, call, call.id());
-    } else if (call.waitMillis() > 0) {
-      long until = timeAfter(call.waitMillis());
-      if (waiters.add(call.id(), caller, call.number(), true, until)) {
-        overdue.add(until, call.id());
-      }
-    } else {
-      replies.answer(caller, new Answer.Found(call.number(), replies.view(task.get()), true));
+    if (call.waitMillis() == 0 || open(call.id()).isEmpty()) {
+      replies.find(caller, call, call.id());
+      return;
+    }
+    long until = timeAfter(call.waitMillis());
+    if (waiters.add(call.id(), caller, call, true, until)) {
+      overdue.add(until, call.id());
     }
   }
 
@@ -143,16 +132,11 @@ final class CallHandler {
   private void cancel(PeerId caller, Call.Cancel call) {
     Optional<TaskRecord> task = state.openTask(call.id());
     if (task.isEmpty()) {
-      replies.lookUp(caller, call, call.id());
+      replies.find(caller, call, call.id());
     } else {
-      waiters.add(call.id(), caller, call.number(), true, Long.MAX_VALUE);
-      cancel(task.get());
+      waiters.add(call.id(), caller, call, true, Long.MAX_VALUE);
+      parts.chores().stop(task.get(), Status.CANCELLED, verdict -> {});
     }
-  }
-
-  private void cancel(TaskRecord task) {
-    End end = new End(Status.CANCELLED, Bytes.EMPTY, 0, desk.now());
-    desk.end(task, 0, end, verdict -> awards.revoke(task));
   }
 
   private void getGroup(PeerId caller, Call call, String name, long waitMillis) {
@@ -168,53 +152,36 @@ final class CallHandler {
     }
   }
 
-  private void cancelGroup(String name) {
-    Optional<String> group = Optional.of(name);
-    state.openTasks().stream()
-        .filter(task -> task.content().readGroup().equals(group))
-        .forEach(this::cancel);
-  }
-
-  /** Looks up the task to retry. If that task has failed, the host calls {@link #reopen}. */
+  /** Runs a task again if it has failed, and answers with its state. */
   private void retry(PeerId caller, Call.Retry call) {
-    replies.find(caller, call, call.id());
-  }
-
-  /**
-   * Runs a failed task again.
-   *
-   * @param failed the task's record, which the host has looked up
-   */
-  void reopen(PeerId caller, Call.Retry call, TaskRecord failed) {
-    Draft draft = desk.draft();
-    draft.entry.reopen(failed);
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            state.openTask(call.id()).ifPresent(it -> desk.accepted(it, it.content().readSpec()));
-          }
-          retry(caller, call); // answers with the present state
-        });
+    Optional<TaskRecord> failed =
+        state.findBrief(call.id()).map(TaskRow::record).filter(TaskRecord::hasFailed);
+    if (failed.isEmpty()) {
+      replies.find(caller, call, call.id());
+    } else if (failed.get().content().isPayloadUnknown()) {
+      String message =
+          "task '%s' was migrated without its payload; submit it again under a new id"
+              .formatted(call.id());
+      replies.refuse(caller, call, Reason.INVALID, message);
+    } else {
+      Draft draft = desk.draft();
+      draft.entry.reopen(call.id());
+      draft.then(verdict -> replies.find(caller, call, call.id()));
+    }
   }
 
   private void signal(PeerId caller, Call.Signal call) {
-    if (!submissions.hasRoom(call.value().length(), 1)) {
-      replies.refuse(
-          caller, call, Reason.FULL, "the open tasks take too much memory; try again later");
+    Optional<String> kind = state.findBrief(call.id()).map(TaskRow::kind);
+    if (kind.isPresent() && !parts.shares().hasRoom(kind.get(), call.value().length(), 1)) {
+      replies.refuse(caller, call, Reason.FULL, submissions.whyFull(kind.get()));
       return;
     }
     Draft draft = desk.draft();
-    draft.entry.signal(call.id(), Step.signal(call.name(), desk.now(), call.value()));
+    draft.entry.signal(call.id(), Step.signal(call.name(), desk.wall(), call.value()));
     draft.then(
         verdict -> {
-          Optional<TaskRecord> task = state.openTask(call.id());
-          if (task.isEmpty() || verdict == Verdict.STALE) {
-            replies.lookUp(caller, call, call.id());
-          } else if (verdict == Verdict.DONE || verdict == Verdict.EXISTS) {
-            if (verdict == Verdict.DONE) {
-              queue.signalled(task.get(), call.name());
-            }
-            replies.answer(caller, new Answer.Found(call.number(), replies.view(task.get()), true));
+          if (verdict != Verdict.CONFLICT && verdict != Verdict.TOO_MANY) {
+            replies.find(caller, call, call.id());
           } else if (verdict == Verdict.CONFLICT) {
             String message =
                 "task '%s' has the signal '%s' already, with another value; choose another name"
@@ -234,7 +201,8 @@ final class CallHandler {
    * task.
    */
   private void assign(PeerId caller, Call.Assign call) {
-    queue
+    parts
+        .queue()
         .assignTo(call.id(), call.peer(), () -> replies.find(caller, call, call.id()))
         .ifPresent(
             why ->
@@ -266,10 +234,12 @@ final class CallHandler {
         state.openTask(result.id()).filter(it -> it.accepts(result.token()));
     if (task.isPresent()) {
       long startedAt = task.get().award().orElseThrow().at();
-      results.settle(
-          task.get(),
-          result.startedAt(startedAt),
-          verdict -> replies.find(caller, call, result.id()));
+      parts
+          .results()
+          .settle(
+              task.get(),
+              result.startedAt(startedAt),
+              verdict -> replies.find(caller, call, result.id()));
     } else {
       replies.find(caller, call, result.id());
     }

@@ -8,18 +8,21 @@ import dev.mesh.protocols.tasks.Answer.Preview;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /**
  * Handles claims: requests for tasks from programs outside the mesh. These programs run tasks that
@@ -31,16 +34,8 @@ final class Claims {
   private static final int MAX_ANSWER_BYTES = 256 * 1024;
 
   private static final int PREVIEW_BYTES = 400;
-  private static final Comparator<Listed> BY_PRIORITY =
-      Comparator.<Listed>comparingInt(it -> -it.spec().priority())
-          .thenComparing(it -> it.task().id());
-  private static final Comparator<Listed> BY_PLACE =
-      Comparator.<Listed>comparingLong(it -> WaitingTasks.place(it.task(), it.spec()))
-          .thenComparingLong(it -> it.task().order())
-          .thenComparing(it -> it.task().id());
-
-  /** A task that {@link #listReady} may list. */
-  private record Listed(TaskRecord task, TaskSpec spec) {}
+  private static final Comparator<Place> BY_PRIORITY =
+      Comparator.<Place>comparingInt(it -> -it.line().priority()).thenComparing(LineHeads.BY_RANK);
 
   /** A claim that has no task yet. */
   private record Waiting(PeerId caller, Claim claim, long until) {}
@@ -95,9 +90,8 @@ final class Claims {
     String why = "worker %s left before it got the task".formatted(call.worker().peer());
     for (String id : call.tasks()) {
       state
-          .openTask(id)
-          .filter(TaskRecord::isHeld)
-          .flatMap(TaskRecord::award)
+          .heldTask(id)
+          .flatMap(task -> task.record().award())
           .filter(award -> award.worker().equals(call.worker()))
           .ifPresent(award -> awards.giveBack(id, award.token(), false, why));
     }
@@ -113,7 +107,8 @@ final class Claims {
       return claim
           .wanted()
           .task()
-          .flatMap(state::openTask)
+          .flatMap(state::heldTask)
+          .map(TaskRow::record)
           .filter(task -> isHeldUnder(claim.worker().session(), task))
           .map(AwardedTask::of)
           .stream()
@@ -129,32 +124,27 @@ final class Claims {
   }
 
   Answer.Ready listReady(Call.ListReady call) {
-    Comparator<Listed> order = call.capabilities().isPresent() ? BY_PLACE : BY_PRIORITY;
-    TreeSet<Listed> ready = new TreeSet<>(order);
-    List<Preview> held = new ArrayList<>();
-    for (TaskRecord task : state.openTasks()) {
-      Listed next = new Listed(task, task.content().readSpec());
-      if (isHeldUnder(call.session(), task) && held.size() < call.limit()) {
-        held.add(preview(task));
-      } else if ((ready.size() < call.limit() || order.compare(next, ready.last()) < 0)
-          && isReadyFor(call, next)) {
-        ready.add(next);
-        if (ready.size() > call.limit()) {
-          ready.pollLast();
-        }
-      }
-    }
-    return new Answer.Ready(
-        call.number(), ready.stream().map(it -> preview(it.task())).toList(), held);
+    List<Preview> ready =
+        queue.due(requirement -> isFor(call, requirement), call.limit()).stream()
+            .sorted(call.capabilities().isPresent() ? LineHeads.BY_RANK : BY_PRIORITY)
+            .limit(call.limit())
+            .map(it -> preview(state.openTask(it.position().id()).orElseThrow()))
+            .toList();
+    List<Preview> held =
+        state.heldTasks().stream()
+            .filter(task -> isHeldUnder(call.session(), task))
+            .limit(call.limit())
+            .map(Claims::preview)
+            .toList();
+    return new Answer.Ready(call.number(), ready, held);
   }
 
-  private boolean isReadyFor(Call.ListReady call, Listed it) {
-    String kind = Requirement.kindOf(it.spec().requirement());
-    return (call.kinds().isEmpty() || call.kinds().contains(kind))
-        && queue.isReady(it.task(), kind)
+  private static boolean isFor(Call.ListReady call, Requirement requirement) {
+    Set<String> kind = Set.of(requirement.kind());
+    return (call.kinds().isEmpty() || call.kinds().containsAll(kind))
         && call.capabilities()
-            .map(offered -> new Call.Wanted(Set.of(kind), offered, Optional.empty(), 1))
-            .map(wanted -> wanted.accepts(Requirement.fromBytes(it.spec().requirement())))
+            .map(
+                offered -> new Call.Wanted(kind, offered, Optional.empty(), 1).accepts(requirement))
             .orElse(true);
   }
 
@@ -165,69 +155,75 @@ final class Claims {
         task.id(),
         Requirement.kindOf(spec.requirement()),
         spec.priority(),
-        payload.slice(0, Math.min(payload.length(), PREVIEW_BYTES)));
+        Bytes.wrap(payload.slice(0, Math.min(payload.length(), PREVIEW_BYTES)).toArray()));
   }
 
   /** Returns the tasks that were in an earlier answer to this claim. */
   private List<AwardedTask> held(WorkerId worker) {
-    return state.openTasks().stream()
-        .filter(TaskRecord::isHeld)
+    return state.heldTasks().stream()
         .filter(task -> task.award().orElseThrow().worker().equals(worker))
         .map(AwardedTask::of)
         .toList();
   }
 
-  /** Awards waiting tasks to the programs that want them, oldest claim first. */
-  void assign() {
-    waiting.removeIf(this::assign);
+  /**
+   * Awards waiting tasks to the programs that want them, oldest claim first. Then wakes the oldest
+   * claim that only watches, if a task is left for it, and answers the claims whose wait is over.
+   */
+  void assign(long now) {
+    if (!waiting.isEmpty()) {
+      waiting.removeIf(it -> it.claim().wanted().max() > 0 && assign(it));
+      Optional<Waiting> woken =
+          waiting.stream()
+              .filter(it -> it.claim().wanted().max() == 0 && queue.nextFor(it.claim()).isPresent())
+              .findFirst();
+      Predicate<Waiting> isOver =
+          it ->
+              it.until() <= now
+                  || it.claim().wanted().task().isPresent()
+                  || woken.equals(Optional.of(it));
+      waiting.stream().filter(isOver).forEach(it -> answer(it, List.of()));
+      waiting.removeIf(isOver);
+    }
   }
 
-  /**
-   * Awards tasks to a program, and returns whether its claim is done. A claim for a specific task
-   * does not wait.
-   */
+  /** Awards tasks to a program, and returns whether there were any. */
   private boolean assign(Waiting it) {
     Batch batch = new Batch();
-    int taken = 0;
-    while (taken < it.claim().wanted().max() && batch.bytes < MAX_ANSWER_BYTES) {
-      Optional<TaskRecord> next = queue.take(it.claim().wanted());
+    while (batch.uncommitted < it.claim().wanted().max() && batch.bytes < MAX_ANSWER_BYTES) {
+      Optional<Position> next = queue.nextFor(it.claim());
       if (next.isEmpty()) {
         break;
       }
-      taken++;
       awarding.add(it.claim().worker());
       batch.uncommitted++;
       batch.bytes += next.get().bytes();
-      queue.award(next.get().id(), it.claim().worker(), task -> committed(it, batch, task));
+      queue.award(next.get(), it.claim().worker(), task -> committed(it, batch, task));
     }
-    if (taken == 0 && it.claim().wanted().task().isPresent()) {
-      answers.accept(it.caller(), new Answer.Claimed(it.claim().number(), List.of()));
-      return true;
-    }
-    return taken > 0;
+    return batch.uncommitted > 0;
   }
 
   private void committed(Waiting it, Batch batch, Optional<TaskRecord> awarded) {
     batch.uncommitted--;
     awarded.map(AwardedTask::of).ifPresent(batch.awards::add);
-    if (batch.uncommitted == 0) {
-      awarding.remove(it.claim().worker());
-      if (it.claim().ownsSession()) {
-        it.claim().worker().session().ifPresent(ownSessions::add);
-      }
-      answers.accept(it.caller(), new Answer.Claimed(it.claim().number(), batch.awards));
+    if (batch.uncommitted > 0) {
+      return;
+    }
+    awarding.remove(it.claim().worker());
+    if (batch.awards.isEmpty()) {
+      waiting.add(0, it); // others took the last permits, or the tasks have ended
+    } else {
+      it.claim()
+          .worker()
+          .session()
+          .filter(any -> it.claim().ownsSession())
+          .ifPresent(ownSessions::add);
+      answer(it, batch.awards);
     }
   }
 
-  /** Answers the claims whose wait is over. */
-  void tick(long now) {
-    assign(); // a claim that does not wait may have arrived since the last assign()
-    for (Waiting it : List.copyOf(waiting)) {
-      if (it.until() <= now) {
-        waiting.remove(it);
-        answers.accept(it.caller(), new Answer.Claimed(it.claim().number(), List.of()));
-      }
-    }
+  private void answer(Waiting it, List<AwardedTask> tasks) {
+    answers.accept(it.caller(), new Answer.Claimed(it.claim().number(), tasks));
   }
 
   /**

@@ -5,32 +5,32 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
-import dev.mesh.protocols.tasks.ledger.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.Line;
+import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
- * Schedules the tasks of the mesh at the peer that leads the ledger: accepts calls, awards tasks to
+ * Schedules the tasks of a ledger at the peer that leads it: accepts calls, awards tasks to
  * workers, and decides what goes into the ledger's log. A desk exists only in memory; the next
  * leader creates a new desk from the {@link LedgerState}. A pure state machine, not thread-safe.
- * Times are wall clock milliseconds.
+ * {@link LedgerClock} has its times.
  *
  * <p>Every change takes the same path. The change is added to the current draft of a log entry.
  * {@link #takeEntry} hands that entry to the log. When the entry is committed, {@link #committed}
@@ -42,12 +42,14 @@ import java.util.function.Predicate;
  * <ul>
  *   <li>what a call does: {@link CallHandler};
  *   <li>whether a new task is accepted: {@link Submissions};
- *   <li>what a task waits for: {@link TaskQueue};
+ *   <li>which tasks are next: {@link Queues};
  *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
  *       mesh;
  *   <li>whether a failed task is retried: {@link Results};
  *   <li>what happens to a dead peer's tasks: {@link Awards};
- *   <li>which results are accepted: {@link LedgerState#end}.
+ *   <li>deadlines, and tasks behind a failed one: {@link Chores};
+ *   <li>how long ended tasks are kept: {@link Forgetting};
+ *   <li>which awards and results are accepted: {@link LedgerState}.
  * </ul>
  */
 public final class Desk {
@@ -57,43 +59,26 @@ public final class Desk {
    */
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
-  /**
-   * Ended tasks are stored in pages, and the tasks of one retention period are spread over at least
-   * this many pages. A page is dropped as a whole, so a task may be kept up to 10% longer than the
-   * retention period.
-   */
-  private static final int PAGES_PER_RETENTION = 10;
-
-  /**
-   * The maximum number of dropped tasks whose ids the ledger remembers. Each id takes heap space at
-   * every replica.
-   */
-  static final int MAX_DROPPED_IDS = 500_000;
+  /** The time after which letters without an answer are sent again. */
+  public static final long MAIL_TIMEOUT_MILLIS = 2_000;
 
   /**
    * Work for the host of a desk.
    *
    * @param answers the answers to send, by calling peer
    * @param orders the orders to send, by worker
-   * @param lookups reads of ended tasks, which may be on disk
+   * @param reads the answers that need the disk
+   * @param mail the letters for other ledgers, by their numbers. The host sends each batch in a
+   *     {@link Call.Deliver}, and passes the answer to {@link #delivered}
    */
   public record Output(
-      Map<PeerId, List<Answer>> answers, Map<PeerId, Orders> orders, List<Lookup> lookups) {}
+      Map<PeerId, List<Answer>> answers,
+      Map<PeerId, Orders> orders,
+      List<Read> reads,
+      Map<Integer, Letter.Batch> mail) {}
 
-  /** A read of ended tasks. The host sends the answer to the caller. */
-  public sealed interface Lookup {
-    PeerId caller();
-
-    /** Finds the record of a task on a page. */
-    record Find(PeerId caller, Call call, String id, int page) implements Lookup {}
-
-    /**
-     * Adds ended tasks to a list.
-     *
-     * @param open the open tasks that match, in the order of their ids
-     */
-    record AddEnded(PeerId caller, Call.ListTasks call, List<TaskView> open) implements Lookup {}
-  }
+  /** An answer that the host makes on a thread that may block, and then sends to the caller. */
+  public record Read(PeerId caller, Supplier<Answer> answer) {}
 
   /**
    * The sessions of programs outside the mesh.
@@ -112,65 +97,103 @@ public final class Desk {
     }
   }
 
+  /** The parts of a desk that calls use. */
+  record Parts(
+      Queues queues,
+      TaskQueue queue,
+      Awards awards,
+      Results results,
+      Chores chores,
+      DiskShares shares,
+      Replies replies) {}
+
   private final LedgerState state;
-  private final DeskSettings settings;
+  private final LedgerId ledger;
+  private final LedgerClock clock;
+  private final Queues queues;
   private final TaskQueue queue;
   private final Awards awards;
+  private final Results results;
+  private final Chores chores;
+  private final DiskShares shares;
   private final Replies replies;
   private final CallHandler calls;
-  private final Results results;
+  private final Forgetting forgetting;
+  private final KindReport kinds;
+  private final Post post;
   private final WorkerAccounts workers = new WorkerAccounts();
-
-  private final Timers deadlines = new Timers();
   private final Drafts drafts = new Drafts();
-
   private HashPlacement ring;
-  private long now;
   private WorkerLiveness latestPresent = WorkerLiveness.NONE;
   private long checkAt;
 
   /**
-   * Creates the desk of a replica that has become the leader.
+   * Creates the desk of a replica that has become the leader. The desk follows the state until
+   * {@link #close}.
    *
    * @param state the ledger's state, which must have applied all entries of earlier leaders
    * @param ring the hash ring of the peers, used for tasks that are placed by hash
    */
   public Desk(
-      LedgerState state, DeskSettings settings, HashPlacement ring, RandomSource random, long now) {
+      LedgerState state,
+      LedgerId ledger,
+      DeskSettings settings,
+      HashPlacement ring,
+      RandomSource random,
+      Moment now) {
     this.state = state;
-    this.settings = settings;
+    this.ledger = ledger;
     this.ring = ring;
-    this.now = Math.max(now, state.time());
-    this.queue = new TaskQueue(this, state, ring);
-    this.awards = new Awards(this, state, queue, settings.lostAfterMillis());
-    this.results = new Results(this, state, queue, settings, random);
-    this.replies = new Replies(state, queue, awards);
-    this.calls =
-        new CallHandler(this, state, settings.maxOpenBytes(), queue, awards, results, replies);
-    restore(TaskRecord::isHeld, queue::restoreHeld);
-    restore(task -> !task.isHeld(), queue::add);
+    clock = new LedgerClock(state.stamp(), now);
+    queues = new Queues(state, clock);
+    long maxHeldBytes = settings.maxHeldBytes() / ledger.count();
+    queue = new TaskQueue(this, state, maxHeldBytes, queues.of(Line.Purpose.WORKER), ring);
+    awards = new Awards(this, state, queue, settings.lostAfterMillis());
+    results = new Results(this, state, settings, random);
+    chores = new Chores(this, state, awards, queues);
+    shares = new DiskShares(state.kinds(), settings, ledger.count());
+    replies = new Replies(state, queue, awards);
+    calls =
+        new CallHandler(
+            this, state, new Parts(queues, queue, awards, results, chores, shares, replies));
+    forgetting = new Forgetting(this, state, settings, ledger.count());
+    kinds = new KindReport(state, queues, shares, forgetting);
+    post = new Post(this, state.mail());
   }
 
-  private void restore(Predicate<TaskRecord> which, BiConsumer<TaskRecord, TaskSpec> restore) {
-    for (TaskRecord task : state.openTasks()) {
-      if (which.test(task)) {
-        TaskSpec spec = task.content().readSpec();
-        deadlines.add(spec.deadline(), task.id());
-        restore.accept(task, spec);
-      }
-    }
+  /** Ends the desk of a replica that no longer leads. */
+  public void close() {
+    state.stopListening();
   }
 
   /**
-   * Returns whether {@link #tick} has nothing to do: no task is open, no entry is uncommitted, and
-   * nobody waits for tasks.
+   * Returns whether {@link #tick} has nothing to do: no task is open, no entry is uncommitted, no
+   * letter is under way, and nobody waits for tasks or permits.
    */
   public boolean isIdle() {
-    return state.openTasks().isEmpty() && drafts.isEmpty() && calls.isIdle();
+    return state.kinds().total().open() == 0
+        && queues.lines() == 0
+        && drafts.isEmpty()
+        && calls.isIdle()
+        && post.isIdle();
   }
 
+  LedgerId ledger() {
+    return ledger;
+  }
+
+  /** Returns the steady time, for waits. */
   long now() {
-    return now;
+    return clock.steady();
+  }
+
+  /** Returns the wall time, for points in time. */
+  long wall() {
+    return clock.wall();
+  }
+
+  Stamp stamp() {
+    return clock.stamp();
   }
 
   // ---- time
@@ -182,11 +205,10 @@ public final class Desk {
    * @return the sessions that the host has to check; present about once a second, and empty
    *     otherwise
    */
-  public Optional<Sessions> tick(WorkerLiveness present, long time) {
-    advanceTime(time);
+  public Optional<Sessions> tick(WorkerLiveness present, Moment time) {
+    clock.advance(time);
+    long now = now();
     queue.tick(now);
-    deadlines.fire(now, id -> state.openTask(id).filter(this::isExpired).ifPresent(this::expire));
-    deadlines.dropEnded(state);
     calls.tick(now);
     boolean changed = !present.equals(latestPresent);
     if (changed || now >= checkAt) {
@@ -195,6 +217,7 @@ public final class Desk {
       if (workers.updatePresent(present)) {
         updateWaiting();
       }
+      queues.dropEmpty();
       Set<String> inUse = awards.check(present, now);
       return Optional.of(new Sessions(inUse, calls.takeUnusedSessions(inUse)));
     }
@@ -206,61 +229,36 @@ public final class Desk {
     awards.loseSessions(ended);
   }
 
-  /** Updates the time, which never goes back even if the clock does. */
-  private void advanceTime(long time) {
-    now = Math.max(now, time);
-  }
-
   /**
-   * Returns whether a task has expired. The check is needed because the timer that fired may belong
-   * to an earlier task with the same id.
+   * Drops ended tasks that are too old or take too much space. Call this now and then, also while
+   * the desk is idle.
    */
-  private boolean isExpired(TaskRecord task) {
-    return task.content().readSpec().deadline() <= now;
+  public void forgetOld(Moment time) {
+    clock.advance(time);
+    forgetting.run();
   }
 
-  private void expire(TaskRecord task) {
-    end(task, 0, new End(Status.EXPIRED, Bytes.EMPTY, 0, now), verdict -> awards.revoke(task));
-  }
-
-  /**
-   * Drops ended tasks that are too old or take too much space. Their ids stay known for twice the
-   * retention period, up to a limit of about {@value #MAX_DROPPED_IDS} ids. Call this now and then,
-   * also while the desk is idle.
-   */
-  public void forgetOld(long time) {
-    advanceTime(time);
-    EndedTasks ended = state.ended();
-    if (ended.firstEnd() > 0
-        && ended.firstEnd() < now - settings.retentionMillis() / PAGES_PER_RETENTION) {
-      Draft draft = draft();
-      draft.entry.endPage(ended.number());
-      draft.then(verdict -> {});
-    }
-    int kept =
-        Math.max(
-            ended.firstPageAfter(now - settings.retentionMillis()),
-            ended.firstPageWithin(settings.maxEndedBytes()));
-    int recent = Math.min(kept, ended.firstPageAfter(now - 2 * settings.retentionMillis()));
-    int known = Math.max(recent, ended.pageBefore(kept, MAX_DROPPED_IDS));
-    if (kept > ended.firstKept() || known > ended.firstKnown()) {
-      Draft draft = draft();
-      draft.entry.forget(kept, known);
-      draft.then(verdict -> {});
-    }
+  /** Updates the free space on this peer's disk, which bounds the open tasks by default. */
+  public void updateFreeDisk(long bytes) {
+    shares.updateFreeDisk(bytes);
   }
 
   // ---- entries
 
   Draft draft() {
-    return drafts.latest(now);
+    return drafts.latest();
   }
 
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
   public Optional<Bytes> takeEntry() {
+    chores.run();
     queue.assign();
     calls.assignClaimed();
-    return drafts.take();
+    // The next leader must learn of a jump of the clock, even if nothing else happens.
+    if (drafts.isEmpty() && (state.hasWorkLeft() || clock.hasJumpedSince(state.stamp()))) {
+      drafts.latest();
+    }
+    return drafts.take(clock.stamp(), ledger);
   }
 
   /** Puts back the entry that was taken last, because the log has no room for it now. */
@@ -292,7 +290,8 @@ public final class Desk {
 
   /** Returns the answers, orders and other work that have accumulated since the last call. */
   public Output takeOutput() {
-    return new Output(replies.takeAnswers(), workers.takeOrders(), replies.takeLookups());
+    return new Output(
+        replies.takeAnswers(), workers.takeOrders(), replies.takeReads(), post.take());
   }
 
   /**
@@ -305,40 +304,20 @@ public final class Desk {
   // ---- calls
 
   /** Processes a call from an application. */
-  public void receive(PeerId caller, Call call, long time) {
-    advanceTime(time);
-    calls.receive(caller, call);
-  }
-
-  /**
-   * Runs a failed task again.
-   *
-   * @param failed the task's record, which the host has looked up
-   */
-  public void reopen(PeerId caller, Call.Retry call, TaskRecord failed, long time) {
-    advanceTime(time);
-    calls.reopen(caller, call, failed);
-  }
-
-  /** Returns the error message for a task id that is already in use. */
-  public static String conflict(String id) {
-    return Submissions.conflict(id);
-  }
-
-  // ---- placement
-
-  /** Sends an accepted task to its worker, or queues the task if no worker was chosen. */
-  void accepted(TaskRecord task, TaskSpec spec) {
-    deadlines.add(spec.deadline(), task.id());
-    place(task, spec);
-  }
-
-  private void place(TaskRecord task, TaskSpec spec) {
-    if (task.isHeld()) {
-      worker(task.award().orElseThrow().worker()).ifPresent(worker -> worker.award(task));
+  public void receive(PeerId caller, Call call, Moment time) {
+    clock.advance(time);
+    if (call instanceof Call.GetCounts it) {
+      replies.answer(caller, kinds.answer(it, clock.stamp()));
+    } else if (call instanceof Call.Deliver it) {
+      post.receive(it, answer -> replies.answer(caller, answer));
     } else {
-      queue.add(task, spec);
+      calls.receive(caller, call);
     }
+  }
+
+  /** Processes the answer of another ledger to letters from this one. */
+  public void delivered(int otherLedger, Answer.Delivered answer) {
+    post.delivered(otherLedger, answer.lastLetter());
   }
 
   // ---- workers
@@ -367,8 +346,8 @@ public final class Desk {
    *
    * @param reputation the reputation of the peer, 0 to 1
    */
-  public void receive(WorkerReport report, double reputation, long time) {
-    advanceTime(time);
+  public void receive(WorkerReport report, double reputation, Moment time) {
+    clock.advance(time);
     if (workers.register(report)) {
       awards.loseBefore(report.worker());
       updateWaiting();
@@ -381,7 +360,7 @@ public final class Desk {
       updateWaiting();
     }
     report.results().forEach(result -> results.receive(worker, result));
-    report.running().forEach(running -> awards.onRunning(worker, running, now));
+    report.running().forEach(running -> awards.onRunning(worker, running, now()));
     report.returned().forEach(it -> awards.giveBack(it.id(), it.token(), false, it.why()));
   }
 

@@ -4,13 +4,13 @@ import dev.mesh.protocols.Backoff;
 import java.time.Duration;
 
 /**
- * The limits and time-outs of the ledger.
+ * The limits and time-outs of the ledgers. The ledgers of a mesh share the sizes equally.
  *
- * @param maxOpenBytes the approximate heap limit for open tasks; beyond this limit, the ledger
- *     refuses new tasks
- * @param retentionMillis how long an ended task can be read
- * @param maxEndedBytes the maximum disk space for ended tasks; beyond this limit, the oldest tasks
- *     are dropped early
+ * @param maxOpenBytes the disk space for open tasks, or {@link #BY_DISK}; see {@link DiskShares}
+ * @param maxHeldBytes the heap for the tasks that workers hold; beyond it, tasks wait
+ * @param retentionMillis how long a task can be read that has ended without failing
+ * @param maxEndedBytes the disk space for those tasks, and again for the failed ones; beyond it,
+ *     the oldest tasks are dropped early
  * @param minBackoffMillis the pause before the first retry; each failure doubles it
  * @param maxBackoffMillis the longest pause before a retry
  * @param lostAfterMillis how long a peer may be absent before its tasks move to other workers; the
@@ -18,11 +18,16 @@ import java.time.Duration;
  */
 public record DeskSettings(
     long maxOpenBytes,
+    long maxHeldBytes,
     long retentionMillis,
+    long failedRetentionMillis,
     long maxEndedBytes,
     long minBackoffMillis,
     long maxBackoffMillis,
     long lostAfterMillis) {
+  /** Gives the open tasks half of the disk space that they could take. */
+  public static final long BY_DISK = 0;
+
   Backoff backoff() {
     return new Backoff(Duration.ofMillis(minBackoffMillis), Duration.ofMillis(maxBackoffMillis));
   }

@@ -3,6 +3,8 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Stamp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -39,8 +41,8 @@ final class Drafts {
     final LedgerEntry entry;
     private final List<AfterCommit> actions = new ArrayList<>();
 
-    Draft(long now, int expectedBytes) {
-      entry = new LedgerEntry(now, expectedBytes);
+    Draft(int expectedBytes) {
+      entry = new LedgerEntry(expectedBytes);
     }
 
     /** Sets the action to run when the most recently added change is committed. */
@@ -59,10 +61,10 @@ final class Drafts {
   private int usualBytes = 1024;
 
   /** Returns the entry for the next change. */
-  Draft latest(long now) {
+  Draft latest() {
     Draft last = waiting.peekLast();
     if (last == null || last.entry.bytes() >= MAX_ENTRY_BYTES) {
-      last = new Draft(now, usualBytes);
+      last = new Draft(usualBytes);
       waiting.add(last);
     }
     return last;
@@ -83,13 +85,13 @@ final class Drafts {
   }
 
   /** Returns the next entry for the log, if there is one. */
-  Optional<Bytes> take() {
+  Optional<Bytes> take(Stamp now, LedgerId ledger) {
     Draft next = waiting.poll();
     if (next == null) {
       return Optional.empty();
     }
     proposed.add(next);
-    Bytes entry = next.entry.toBytes();
+    Bytes entry = next.entry.toBytes(now, ledger);
     usualBytes = entry.length() + entry.length() / 4;
     return Optional.of(entry);
   }

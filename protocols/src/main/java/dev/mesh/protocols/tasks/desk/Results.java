@@ -8,11 +8,11 @@ import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -24,16 +24,13 @@ import java.util.Optional;
 final class Results {
   private final Desk desk;
   private final LedgerState state;
-  private final TaskQueue queue;
   private final DeskSettings settings;
   private final RandomSource random;
   private Map<PeerId, RunCounts> runs = new LinkedHashMap<>();
 
-  Results(
-      Desk desk, LedgerState state, TaskQueue queue, DeskSettings settings, RandomSource random) {
+  Results(Desk desk, LedgerState state, DeskSettings settings, RandomSource random) {
     this.desk = desk;
     this.state = state;
-    this.queue = queue;
     this.settings = settings;
     this.random = random;
   }
@@ -79,11 +76,7 @@ final class Results {
     long until = desk.now() + Math.min(wait.millis(), Long.MAX_VALUE - desk.now());
     Draft draft = desk.draft();
     draft.entry.suspend(result.id(), result.token(), wait, until);
-    draft.then(
-        verdict -> {
-          worker.confirm(result.id(), result.token());
-          queue.addIfWaiting(result.id());
-        });
+    draft.then(verdict -> worker.confirm(result.id(), result.token()));
   }
 
   /**
@@ -97,7 +90,7 @@ final class Results {
       retry(result, failures + 1, then);
     } else {
       Status status = result.outcome() == Outcome.SUCCESS ? Status.COMPLETED : Status.FAILED;
-      End end = new End(status, result.output(), result.startedAt(), desk.now());
+      End end = new End(status, result.output(), result.startedAt(), desk.wall());
       desk.end(task, result.token(), end, then);
     }
   }
@@ -106,13 +99,7 @@ final class Results {
     long notBefore = desk.now() + backoff(failures);
     Draft draft = desk.draft();
     draft.entry.retry(result.id(), result.token(), result.output().asUtf8(), notBefore);
-    draft.then(
-        verdict -> {
-          then.run(verdict);
-          if (verdict == Verdict.DONE) {
-            queue.addIfWaiting(result.id());
-          }
-        });
+    draft.then(then);
   }
 
   /**

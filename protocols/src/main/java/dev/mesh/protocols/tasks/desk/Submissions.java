@@ -1,54 +1,49 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.BinaryReader.MalformedException;
+import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
-import dev.mesh.protocols.tasks.ledger.EndedIndex;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Lookup;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Optional;
 
 /** Accepts new tasks into the ledger, or refuses them. */
 final class Submissions {
+  /** The most lines of waiting tasks. Each takes heap at the leader, and time in each turn. */
+  static final int MAX_LINES = 100_000;
+
+  private static final int MIB = 1 << 20;
+
   private final Desk desk;
   private final LedgerState state;
-  private final long maxOpenBytes;
-  private final TaskQueue queue;
+  private final Desk.Parts parts;
   private final Waiters waiters;
   private final Replies replies;
 
-  /** The size of submitted tasks that are not committed yet. */
-  private long submittedBytes;
-
-  Submissions(
-      Desk desk,
-      LedgerState state,
-      long maxOpenBytes,
-      TaskQueue queue,
-      Waiters waiters,
-      Replies replies) {
+  Submissions(Desk desk, LedgerState state, Desk.Parts parts, Waiters waiters) {
     this.desk = desk;
     this.state = state;
-    this.maxOpenBytes = maxOpenBytes;
-    this.queue = queue;
+    this.parts = parts;
     this.waiters = waiters;
-    this.replies = replies;
+    this.replies = parts.replies();
   }
 
   void submit(PeerId caller, Call.Submit call) {
     try {
       // In the log, an unreadable task would stop the replicas.
       TaskSpec.checkReadable(call.content().spec());
-    } catch (MalformedException e) {
+    } catch (BinaryReader.MalformedException e) {
       String message =
           "the ledger's leader cannot read task '%s': %s; run the same build at all peers"
               .formatted(call.id(), e.getMessage());
@@ -56,34 +51,41 @@ final class Submissions {
       return;
     }
     TaskSpec spec = call.content().readSpec();
-    long bytes = (long) call.id().length() + call.content().length();
-    boolean known =
-        state.openTask(call.id()).isPresent()
-            || state.ended().pageOf(call.id()) != EndedIndex.UNKNOWN;
-    if (!known && spec.deadline() <= desk.now()) {
-      String deadline = Instant.ofEpochMilli(spec.deadline()).toString();
-      String message = "the deadline of task '%s', %s, has passed".formatted(call.id(), deadline);
-      replies.refuse(caller, call, Reason.INVALID, message);
-    } else if (!known && !hasRoom(bytes, openAncestors(call.id()))) {
-      String message =
-          "%d tasks are open; submit again when some have ended"
-              .formatted(state.openTasks().size());
-      replies.refuse(caller, call, Reason.FULL, message);
+    String kind = Requirement.kindOf(spec.requirement());
+    long bytes = TaskRecord.bytes(call.id(), call.content());
+    // A known task is answered as such. The check reads the disk, so it comes last.
+    Optional<Answer.Refused> refusal =
+        objection(call, spec, kind, bytes).filter(any -> !state.isKnown(call.id()));
+    if (refusal.isPresent()) {
+      replies.answer(caller, refusal.get());
     } else {
-      submit(caller, call, spec, bytes);
+      submit(caller, call, spec, kind, bytes);
     }
   }
 
-  /**
-   * Returns whether the ledger has room for {@code bytes} more. An open task may be unable to end
-   * until the new data, such as a child task, is stored. The limit grows by {@code maxOpenBytes}
-   * for each such open task; otherwise, a full ledger could deadlock.
-   *
-   * @param depth the number of open tasks that need these bytes, directly or through their child
-   *     tasks
-   */
-  boolean hasRoom(long bytes, int depth) {
-    return state.heapBytes() + submittedBytes + bytes <= maxOpenBytes * (1 + depth);
+  private Optional<Answer.Refused> objection(
+      Call.Submit call, TaskSpec spec, String kind, long bytes) {
+    DiskShares shares = parts.shares();
+    if (spec.deadline() <= desk.wall()) {
+      String deadline = Instant.ofEpochMilli(spec.deadline()).toString();
+      String message = "the deadline of task '%s', %s, has passed".formatted(call.id(), deadline);
+      return Optional.of(new Answer.Refused(call.number(), Reason.INVALID, message));
+    } else if (!shares.hasRoom(kind, bytes, 0)
+        && !shares.hasRoom(kind, bytes, openAncestors(call.id()))) {
+      return Optional.of(new Answer.Refused(call.number(), Reason.FULL, whyFull(kind)));
+    } else if (parts.queues().lines() >= MAX_LINES
+        && !parts.queues().of(Line.Purpose.WORKER).hasLineFor(spec.requirement())) {
+      String message =
+          "tasks wait with %d combinations of kind, capabilities and priority; use fewer, or submit again when some tasks have ended"
+              .formatted(MAX_LINES);
+      return Optional.of(new Answer.Refused(call.number(), Reason.FULL, message));
+    }
+    return Optional.empty();
+  }
+
+  String whyFull(String kind) {
+    return "%d tasks of kind '%s' are open, and take the kind's share of the disk (%d MiB); submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+        .formatted(state.kinds().of(kind).open(), kind, parts.shares().used(kind) / MIB);
   }
 
   /**
@@ -95,68 +97,61 @@ final class Submissions {
     String parent = id;
     while (parent.contains(":")) {
       parent = parent.substring(0, parent.lastIndexOf(':'));
-      count += state.openTask(parent).isPresent() ? 1 : 0;
+      count += state.findBrief(parent).filter(it -> it.record().isOpen()).isPresent() ? 1 : 0;
     }
     return count;
   }
 
-  private void submit(PeerId caller, Call.Submit call, TaskSpec spec, long bytes) {
-    Optional<WorkerAccount> winner = queue.choose(call.id(), spec);
+  private void submit(PeerId caller, Call.Submit call, TaskSpec spec, String kind, long bytes) {
+    Optional<WorkerAccount> winner = parts.queue().choose(call.id(), spec);
     winner.ifPresent(WorkerAccount::pledge);
-    submittedBytes += bytes;
+    parts.shares().addUncommitted(kind, bytes);
     Draft draft = desk.draft();
     draft.entry.submit(call.id(), call.content(), winner.map(WorkerAccount::id));
     draft.then(
         verdict -> {
-          submittedBytes -= bytes;
+          parts.shares().addUncommitted(kind, -bytes);
           winner.ifPresent(WorkerAccount::release);
+          if (verdict == Verdict.DONE && winner.isPresent()) {
+            state.heldTask(call.id()).ifPresent(it -> winner.get().award(it.record()));
+          }
           submitted(caller, call, spec, verdict);
         });
   }
 
   private void submitted(PeerId caller, Call.Submit call, TaskSpec spec, Verdict verdict) {
-    Optional<TaskRecord> task = state.openTask(call.id());
     if (verdict == Verdict.CONFLICT) {
-      replies.refuse(caller, call, Reason.CONFLICT, conflict(call.id()));
+      replies.answer(caller, Lookup.conflict(call));
     } else if (verdict == Verdict.NO_PREDECESSOR) {
       replies.refuse(caller, call, Reason.NO_PREDECESSOR, noPredecessor(call.id(), spec.after()));
-    } else if (task.isEmpty()) {
-      replies.lookUp(caller, call, call.id());
     } else {
-      if (verdict == Verdict.DONE) {
-        desk.accepted(task.get(), spec);
+      boolean isOpen = state.findBrief(call.id()).filter(it -> it.record().isOpen()).isPresent();
+      if (isOpen && call.untilEnd()) {
+        waiters.add(call.id(), caller, call, verdict == Verdict.EXISTS, Long.MAX_VALUE);
       }
-      acknowledge(caller, call, task.get(), verdict == Verdict.EXISTS);
-    }
-  }
-
-  private void acknowledge(PeerId caller, Call.Submit call, TaskRecord task, boolean existing) {
-    if (call.untilEnd()) {
-      waiters.add(call.id(), caller, call.number(), existing, Long.MAX_VALUE);
-    }
-    if (existing) {
-      replies.answer(caller, new Answer.Found(call.number(), replies.view(task), true));
-    } else {
-      replies.answer(caller, new Answer.Taken(call.number()));
+      if (isOpen && verdict == Verdict.DONE) {
+        replies.answer(caller, new Answer.Taken(call.number()));
+      } else {
+        replies.find(caller, call, call.id());
+      }
     }
   }
 
   private String noPredecessor(String id, Predecessors after) {
     // Name an unknown predecessor. If all are known by now, name the newest predecessor:
     // it was submitted after this task, in the same log entry.
-    String missing = Collections.max(after.tasks(), Comparator.comparingLong(this::order));
+    String missing =
+        after.tasks().stream()
+            .filter(desk.ledger()::keeps)
+            .max(Comparator.comparingLong(this::order))
+            .orElseThrow();
     return "task '%s' cannot wait for task '%s', which was not submitted before it; submit '%s' first"
         .formatted(id, missing, missing);
   }
 
   private long order(String id) {
     return state.isKnown(id)
-        ? state.openTask(id).map(TaskRecord::order).orElse(-1L)
+        ? state.findBrief(id).map(it -> it.record().order()).orElse(-1L)
         : Long.MAX_VALUE;
-  }
-
-  /** Returns the error message for a task id that is already in use. */
-  static String conflict(String id) {
-    return "another task already has the id '" + id + "'; choose another id";
   }
 }

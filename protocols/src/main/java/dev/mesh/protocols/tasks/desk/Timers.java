@@ -1,6 +1,5 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.tasks.ledger.LedgerState;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
@@ -10,9 +9,6 @@ import java.util.function.Consumer;
  * still in the expected state.
  */
 final class Timers {
-  /** The number of timers up to which {@link #dropEnded} does nothing. */
-  private static final int MIN_SIZE = 10_000;
-
   private record Timer(long at, String task) {}
 
   private final PriorityQueue<Timer> timers =
@@ -22,15 +18,6 @@ final class Timers {
   void add(long at, String task) {
     if (at != Long.MAX_VALUE) {
       timers.add(new Timer(at, task));
-    }
-  }
-
-  /**
-   * Drops the timers of tasks that are not open, once there are far more timers than open tasks.
-   */
-  void dropEnded(LedgerState state) {
-    if (timers.size() > MIN_SIZE + 2 * state.openTasks().size()) {
-      timers.removeIf(timer -> state.openTask(timer.task()).isEmpty());
     }
   }
 

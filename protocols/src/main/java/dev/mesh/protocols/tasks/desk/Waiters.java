@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.TaskView;
+import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,9 +17,11 @@ final class Waiters {
    * A waiting call.
    *
    * @param existing whether the ledger had the task before this call
+   * @param showsPayload whether the answer has the task's payload
    * @param until the time at which the call is answered even if the task is still open
    */
-  private record Waiter(PeerId caller, long call, boolean existing, long until) {}
+  private record Waiter(
+      PeerId caller, long call, boolean existing, boolean showsPayload, long until) {}
 
   private final BiConsumer<PeerId, Answer> answers;
   private final Map<String, List<Waiter>> byTask = new HashMap<>();
@@ -31,12 +34,13 @@ final class Waiters {
   }
 
   /** Adds a call unless it is a repeated one. Returns whether it is new. */
-  boolean add(String task, PeerId caller, long call, boolean existing, long until) {
+  boolean add(String task, PeerId caller, Call call, boolean existing, long until) {
     List<Waiter> all = byTask.computeIfAbsent(task, any -> new ArrayList<>(1));
-    if (all.stream().anyMatch(known -> known.caller().equals(caller) && known.call() == call)) {
+    if (all.stream()
+        .anyMatch(known -> known.caller().equals(caller) && known.call() == call.number())) {
       return false;
     }
-    return all.add(new Waiter(caller, call, existing, until));
+    return all.add(new Waiter(caller, call.number(), existing, call instanceof Call.Get, until));
   }
 
   /** Answers all calls that wait for a task. */
@@ -57,6 +61,7 @@ final class Waiters {
   }
 
   private void answer(Waiter waiter, TaskView task) {
-    answers.accept(waiter.caller(), new Answer.Found(waiter.call(), task, waiter.existing()));
+    TaskView shown = waiter.showsPayload() ? task : task.withoutPayload();
+    answers.accept(waiter.caller(), new Answer.Found(waiter.call(), shown, waiter.existing()));
   }
 }

@@ -17,8 +17,9 @@ import java.util.Optional;
  * One entry of the ledger's log: a batch of changes from the leader's scheduler ({@code Desk}), in
  * order. This class writes the changes, and applies them to a {@link Changes}. Not thread-safe.
  *
- * <p>Binary form: the time (8 bytes), then each change as a code and its fields. A worker's id is
- * written once, before the first change that uses it; changes refer to the worker by number.
+ * <p>Binary form: a head with the {@link Stamp} and the {@link LedgerId}, then each change as a
+ * code and its fields. A worker's id is written once, before the first change that uses it; changes
+ * refer to the worker by number.
  */
 public final class LedgerEntry {
   private static final int WORKER = 0;
@@ -35,69 +36,24 @@ public final class LedgerEntry {
   private static final int SUSPEND = 11;
   private static final int SIGNAL = 12;
   private static final int RAISE_TOKENS = 13;
+  private static final int REOPEN_BY_ID = 14;
+  private static final int STARTED = 15;
+  private static final int DROP_FAILED = 16;
+  private static final int SWEEP = 17;
+  private static final int GRANT = 18;
+  private static final int YIELD_PERMIT = 19;
+  private static final int DELIVER = 20;
+  private static final int DELIVERED = 21;
+
+  /** The first byte of a stamped entry. An unstamped one begins with its time, and so with 0. */
+  private static final int STAMPED = 1;
+
+  private static final int HEAD_BYTES = 3 + 2 * Long.BYTES;
 
   /** The approximate size of a change without its texts and payloads. */
   private static final int CHANGE_BYTES = 64;
 
   private static final int NO_WORKER = 0;
-
-  /** The changes that an entry can contain. Each method returns the outcome of the change. */
-  public interface Changes {
-    /** Adds a task, and awards (assigns) it at once to the worker {@code winner}, if present. */
-    Verdict submit(String id, TaskContent content, Optional<WorkerId> winner);
-
-    /** Awards an open task, even if another worker holds it. */
-    Verdict award(String id, WorkerId winner);
-
-    /**
-     * Ends a task.
-     *
-     * @param token the fencing token of the award that led to this end; 0 for other causes
-     */
-    Verdict end(String id, long token, TaskRecord.End end);
-
-    /** Records a failure of the handler, and lets the task wait until {@code notBefore}. */
-    Verdict retry(String id, long token, String error, long notBefore);
-
-    /**
-     * Lets a task wait again after its worker has returned it or was lost.
-     *
-     * @param lost whether the worker was lost while it ran the task
-     */
-    Verdict giveBack(String id, long token, boolean lost, String why);
-
-    /** Stores a finished step. */
-    Verdict step(String id, long token, Step step);
-
-    /**
-     * Ends the run of a handler that waits. The handler runs again when the wait is over, at {@code
-     * until} at the latest.
-     */
-    Verdict suspend(String id, long token, Wait wait, long until);
-
-    /** Stores a signal for a task. */
-    Verdict signal(String id, Step signal);
-
-    /** Opens a failed task again. It keeps its finished steps. */
-    Verdict reopen(TaskRecord failed);
-
-    /**
-     * Drops ended tasks.
-     *
-     * @param firstKept the first page of ended tasks that is kept
-     * @param firstKnown the first page whose ids are still known
-     */
-    Verdict forget(int firstKept, int firstKnown);
-
-    /** Ends the current page of ended tasks if it has this number. */
-    Verdict endPage(int page);
-
-    /** Pauses or resumes a kind of task. */
-    Verdict pause(String kind, boolean paused);
-
-    /** Makes all later fencing tokens higher than {@code floor}, after a restore. */
-    Verdict raiseTokens(long floor);
-  }
 
   /** The outcome of a change. The order is part of the binary form. */
   public enum Verdict {
@@ -114,7 +70,7 @@ public final class LedgerEntry {
     STALE,
     /** The task names a predecessor that the ledger does not know. */
     NO_PREDECESSOR,
-    /** There is no room for one more paused kind, or for one more step of the task. */
+    /** There is no room for one more paused kind or step, or the task's limit is reached. */
     TOO_MANY
   }
 
@@ -126,11 +82,10 @@ public final class LedgerEntry {
   /**
    * Creates an empty entry.
    *
-   * @param now the wall clock, in milliseconds
    * @param expectedBytes the size to reserve; the entry grows beyond it if necessary
    */
-  public LedgerEntry(long now, int expectedBytes) {
-    out = new BinaryWriter(expectedBytes).i64(now);
+  public LedgerEntry(int expectedBytes) {
+    out = new BinaryWriter(expectedBytes);
   }
 
   public boolean isEmpty() {
@@ -146,8 +101,16 @@ public final class LedgerEntry {
     return bytes;
   }
 
-  public Bytes toBytes() {
-    return out.done();
+  /** Returns the entry as a leader proposes it. */
+  public Bytes toBytes(Stamp stamp, LedgerId ledger) {
+    BinaryWriter head = new BinaryWriter(HEAD_BYTES + out.length()).u8(STAMPED);
+    head.i64(stamp.wall()).i64(stamp.steady()).u8(ledger.number()).u8(ledger.count());
+    return head.append(out.done()).done();
+  }
+
+  /** Returns the entry without a leader's stamp, see {@link Changes#beginUnstamped}. */
+  public Bytes toUnstampedBytes(long wallMillis) {
+    return new BinaryWriter(HEAD_BYTES + out.length()).i64(wallMillis).append(out.done()).done();
   }
 
   // ---- writing
@@ -192,8 +155,38 @@ public final class LedgerEntry {
     signal.writeTo(out);
   }
 
-  public void reopen(TaskRecord failed) {
-    begin(REOPEN, failed.id(), failed.bytes()).bytes(failed::writeTo);
+  public void started(String id, long token, long startedAt) {
+    begin(STARTED, id, 0).i64(token).i64(startedAt);
+  }
+
+  public void reopen(String id) {
+    begin(REOPEN_BY_ID, id, 0);
+  }
+
+  public void dropFailed(String id, long order) {
+    begin(DROP_FAILED, id, 0).i64(order);
+  }
+
+  public void sweep() {
+    begin(SWEEP, "", 0);
+  }
+
+  public void grant(String ticket) {
+    begin(GRANT, ticket, 0);
+  }
+
+  public void yieldPermit(String id) {
+    begin(YIELD_PERMIT, id, 0);
+  }
+
+  public void deliver(Letter.Batch letters) {
+    int before = out.length();
+    letters.writeTo(begin(DELIVER, "", 0));
+    bytes += out.length() - before;
+  }
+
+  public void delivered(int ledger, long lastLetter) {
+    begin(DELIVERED, "", 0).u8(ledger).i64(lastLetter);
   }
 
   public void forget(int firstKept, int firstKnown) {
@@ -231,18 +224,13 @@ public final class LedgerEntry {
 
   // ---- reading
 
-  /** Reads the time of an entry. */
-  static long time(Bytes entry) {
-    return new BinaryReader(entry).i64();
-  }
-
   /**
    * Applies the changes of an entry. Returns one byte for each change: the ordinal of its {@link
    * Verdict}.
    *
    * @throws UnreadableCommandException if this build cannot read a change; earlier ones are applied
    */
-  static Bytes apply(Bytes entry, Changes to) {
+  public static Bytes apply(Bytes entry, Changes to) {
     try {
       return applyChanges(entry, to);
     } catch (MalformedException | IllegalArgumentException e) {
@@ -253,7 +241,13 @@ public final class LedgerEntry {
 
   private static Bytes applyChanges(Bytes entry, Changes to) {
     BinaryReader in = new BinaryReader(entry);
-    in.i64();
+    if (entry.isEmpty() || entry.at(0) == 0) {
+      to.beginUnstamped(in.i64());
+    } else if (in.u8() == STAMPED) {
+      to.begin(new Stamp(in.i64(), in.i64()), new LedgerId(in.u8(), in.u8()));
+    } else {
+      throw new MalformedException("the entry has the unknown form " + entry.at(0));
+    }
     BinaryWriter verdicts = new BinaryWriter(64);
     List<WorkerId> known = new ArrayList<>();
     while (in.hasMore()) {
@@ -288,8 +282,16 @@ public final class LedgerEntry {
       case REOPEN -> {
         TaskRecord failed = TaskRecord.fromBytes(in.bytes());
         TaskSpec.checkReadable(failed.content().spec());
-        yield to.reopen(failed);
+        yield to.reopen(id, Optional.of(failed));
       }
+      case REOPEN_BY_ID -> to.reopen(id, Optional.empty());
+      case STARTED -> to.started(id, in.i64(), in.i64());
+      case DROP_FAILED -> to.dropFailed(id, in.i64());
+      case SWEEP -> to.sweep();
+      case GRANT -> to.grant(id);
+      case YIELD_PERMIT -> to.yieldPermit(id);
+      case DELIVER -> to.deliver(Letter.Batch.readFrom(in));
+      case DELIVERED -> to.delivered(in.u8(), in.i64());
       case FORGET -> to.forget(in.i32(), in.i32());
       case END_PAGE -> to.endPage(in.i32());
       case PAUSE -> to.pause(id, in.flag());

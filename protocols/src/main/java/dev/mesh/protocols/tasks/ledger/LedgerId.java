@@ -1,7 +1,5 @@
 package dev.mesh.protocols.tasks.ledger;
 
-import dev.mesh.protocols.tasks.ledger.EndedIndex.Hash;
-
 /**
  * One of the ledgers of a mesh.
  *
@@ -29,11 +27,21 @@ public record LedgerId(int number, int count) {
       return 0;
     }
     int colon = id.indexOf(':');
-    return Math.floorMod(Hash.of(colon < 0 ? id : id.substring(0, colon)).low(), count);
+    return Math.floorMod(IdHash.of(colon < 0 ? id : id.substring(0, colon)).low(), count);
   }
 
   /** Returns whether this ledger keeps the task with this id. */
   public boolean keeps(String id) {
     return numberOf(id, count) == number;
+  }
+
+  /** Returns the number of the ledger that keeps a task. */
+  public int homeOf(String id) {
+    return numberOf(id, count);
+  }
+
+  /** Returns the number of the ledger that counts the permits of a limit. */
+  public int homeOf(Limit limit) {
+    return count == 1 ? 0 : Math.floorMod(IdHash.of(limit.key()).low(), count);
   }
 }

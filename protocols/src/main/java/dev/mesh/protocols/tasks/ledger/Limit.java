@@ -17,11 +17,11 @@ public record Limit(String key, int max, long perMillis) {
     return perMillis > 0;
   }
 
-  void writeTo(BinaryWriter out) {
+  public void writeTo(BinaryWriter out) {
     out.text(key).i32(max).i64(perMillis);
   }
 
-  static Limit readFrom(BinaryReader in) {
+  public static Limit readFrom(BinaryReader in) {
     return new Limit(in.text(), in.i32(), in.i64());
   }
 }

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
  *
  * @param finished the finished steps and the signals that have arrived, oldest first
  * @param awaits the latest event that the handler has waited for
- * @param until when that wait ends at the latest, in wall clock milliseconds
+ * @param until when that wait ends at the latest, by the ledger's steady clock
  */
 public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   /** The maximum number of steps of a task. The same maximum applies to its signals. */
@@ -224,5 +224,10 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     Optional<Wait> awaits = in.optional(Wait::readFrom);
     long until = in.i64();
     return count == 0 && awaits.isEmpty() ? NONE : new Steps(finished, awaits, until);
+  }
+
+  /** Returns the time or signal that the handler waits for, unless its step has finished. */
+  public Optional<Wait> unfinishedWait() {
+    return awaits.filter(wait -> wait.task().isEmpty() && find(wait.step()).isEmpty());
   }
 }

@@ -100,6 +100,11 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     return new TaskContent(digest, spec, Bytes.EMPTY);
   }
 
+  /** Returns whether the payload is the one that was submitted, and was not dropped since. */
+  public boolean hasPayload() {
+    return !payload.isEmpty() || of(readSpec(), payload).digest == digest;
+  }
+
   TaskContent copy() {
     return new TaskContent(digest, Bytes.wrap(spec.toArray()), Bytes.wrap(payload.toArray()));
   }

@@ -8,36 +8,39 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
  * The number of tasks in a group, by their state. The submitter of a task chooses the name of its
  * group.
  *
- * @param lastPage the page of {@link EndedTasks} with the group's most recently ended task; 0 if no
- *     task has ended
+ * @param lastPage the page of ended tasks with the group's most recently ended task; 0 if no task
+ *     has ended
  */
 public record TaskGroup(
     int open, int completed, int failed, int cancelled, int expired, int lastPage) {
   public static final TaskGroup EMPTY = new TaskGroup(0, 0, 0, 0, 0, 0);
 
-  /** Returns the group with one more open task; {@code group} is null before its first task. */
-  static TaskGroup opened(TaskGroup group) {
-    TaskGroup old = group == null ? EMPTY : group;
-    return old.with(1, Status.COMPLETED, 0, old.lastPage);
+  /** Returns the group with more open tasks, or with fewer if the number is negative. */
+  public TaskGroup plusOpen(int more) {
+    return new TaskGroup(open + more, completed, failed, cancelled, expired, lastPage);
   }
 
-  TaskGroup ended(Status how, int page) {
-    return with(-1, how, 1, page);
-  }
-
-  /** Returns the group after a failed task was opened again. */
-  static TaskGroup reopened(TaskGroup group) {
-    return group == null ? opened(null) : group.with(1, Status.FAILED, -1, group.lastPage);
-  }
-
-  private TaskGroup with(int moreOpen, Status how, int more, int page) {
+  /** Returns the group with more tasks that have ended in this way, or with fewer. */
+  public TaskGroup plusEnded(Status how, int more) {
     return new TaskGroup(
-        open + moreOpen,
+        open,
         completed + (how == Status.COMPLETED ? more : 0),
         failed + (how == Status.FAILED ? more : 0),
         cancelled + (how == Status.CANCELLED ? more : 0),
         expired + (how == Status.EXPIRED ? more : 0),
-        page);
+        lastPage);
+  }
+
+  /** Returns the group with the ended tasks of another one. */
+  public TaskGroup plusEndedOf(TaskGroup other) {
+    return plusEnded(Status.COMPLETED, other.completed)
+        .plusEnded(Status.FAILED, other.failed)
+        .plusEnded(Status.CANCELLED, other.cancelled)
+        .plusEnded(Status.EXPIRED, other.expired);
+  }
+
+  public TaskGroup endingOn(int page) {
+    return new TaskGroup(open, completed, failed, cancelled, expired, page);
   }
 
   public void writeTo(BinaryWriter out) {

@@ -14,8 +14,8 @@ import java.util.Optional;
  * The state of a task in the ledger. Immutable. Times are wall clock milliseconds, read by the peer
  * that led the ledger at the time.
  *
- * @param content the task as it was submitted. The payload is dropped when the task ends, unless
- *     the task has failed
+ * @param content the task as it was submitted. A large payload is dropped when the task ends,
+ *     unless the task has failed
  * @param order the number of tasks that the ledger accepted before this one. A manual retry counts
  *     as a new submission, here and in {@code submittedAt}
  * @param award the latest assignment to a worker; empty if the task was never assigned
@@ -36,6 +36,9 @@ public record TaskRecord(
 
   /** The approximate size of a record in memory, without the parts of variable length. */
   private static final int OVERHEAD = 300;
+
+  /** The largest payload that stays with a task that has ended without failing. */
+  public static final int MAX_KEPT_PAYLOAD = 4096;
 
   /**
    * The assignment of the task to a worker.
@@ -69,14 +72,15 @@ public record TaskRecord(
    *
    * @param failures the number of times that the handler has failed
    * @param losses the number of workers that were lost while they ran the task
-   * @param notBefore the earliest time of the next award; 0 if it may happen at once
+   * @param notBefore the earliest time of the next award, by the steady clock of {@link Stamp}; 0
+   *     if it may happen at once
    * @param notes the latest {@value #MAX_NOTES} notes, oldest first
    */
   public record Tries(int failures, int losses, long notBefore, List<Note> notes) {
     public static final Tries NONE = new Tries(0, 0, 0, List.of());
     private static final int MAX_NOTES = 30;
 
-    Tries with(int moreFailures, int moreLosses, long earliest, Note note) {
+    public Tries with(int moreFailures, int moreLosses, long earliest, Note note) {
       List<Note> all = new ArrayList<>(notes);
       all.add(note);
       return new Tries(
@@ -128,6 +132,10 @@ public record TaskRecord(
     EXPIRED
   }
 
+  public boolean hasFailed() {
+    return end.isPresent() && end.get().status() == Status.FAILED;
+  }
+
   public boolean isOpen() {
     return end.isEmpty();
   }
@@ -147,14 +155,19 @@ public record TaskRecord(
 
   /** Returns the approximate size of this record, in memory and in binary form. */
   public int bytes() {
-    int sum = OVERHEAD + id.length() + content.length() + steps.bytes();
+    int sum = bytes(id, content) + steps.bytes();
     for (Note note : tries.notes()) {
       sum += Note.OVERHEAD + note.text().length();
     }
     return sum + end.map(how -> how.output().length()).orElse(0);
   }
 
-  TaskRecord awarded(WorkerId worker, long token, long now) {
+  /** Returns the size of a new task's record. */
+  public static int bytes(String id, TaskContent content) {
+    return OVERHEAD + id.length() + content.length();
+  }
+
+  public TaskRecord awarded(WorkerId worker, long token, long now) {
     int attempt = award.map(Award::attempt).orElse(0) + 1;
     Award next = new Award(worker, token, attempt, now, Award.State.HELD);
     return with(Optional.of(next), tries, steps);
@@ -164,17 +177,17 @@ public record TaskRecord(
    * Returns the record after its award has ended in {@code state}; the task waits for the next
    * award.
    */
-  TaskRecord waiting(Award.State state, Tries next) {
+  public TaskRecord waiting(Award.State state, Tries next) {
     return with(award.map(last -> last.with(state)), next, steps);
   }
 
   /** Returns the record with one more finished step. */
-  TaskRecord stepped(Step step) {
+  public TaskRecord stepped(Step step) {
     return with(award, tries, steps.with(step));
   }
 
   /** Returns the record of a task whose handler sleeps or waits for an event. */
-  TaskRecord suspended(Wait wait, long until) {
+  public TaskRecord suspended(Wait wait, long until) {
     Optional<Award> last = award.map(it -> it.with(Award.State.SUSPENDED));
     return with(last, tries, steps.waitingFor(wait, until));
   }
@@ -183,14 +196,33 @@ public record TaskRecord(
     return new TaskRecord(id, content, order, submittedAt, nextAward, nextTries, nextSteps, end);
   }
 
-  /** Returns the record without the payload, and with only the beginning of each step's result. */
-  public TaskRecord withoutData() {
-    return new TaskRecord(
-        id, content.withoutPayload(), order, submittedAt, award, tries, steps.withPreviews(), end);
+  /** Returns the record with another payload and other steps. */
+  public TaskRecord withData(Bytes payload, Steps other) {
+    TaskContent changed = new TaskContent(content.digest(), content.spec(), payload);
+    return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end);
+  }
+
+  public TaskRecord withoutPayload() {
+    return withData(Bytes.EMPTY, steps);
+  }
+
+  /** Returns the record with only the beginning of each step's result. */
+  public TaskRecord withPreviews() {
+    return withData(content.payload(), steps.withPreviews());
+  }
+
+  /** Returns the record with its waits moved to a clock that is so far ahead. */
+  public TaskRecord withWaitsMoved(long millis) {
+    long notBefore = tries.notBefore() == 0 ? 0 : tries.notBefore() + millis;
+    boolean isTimed = steps.until() != 0 && steps.until() != Long.MAX_VALUE;
+    return with(
+        award,
+        new Tries(tries.failures(), tries.losses(), notBefore, tries.notes()),
+        new Steps(steps.finished(), steps.awaits(), steps.until() + (isTimed ? millis : 0)));
   }
 
   /** Returns a copy that does not share its bytes with a larger array. */
-  TaskRecord copy() {
+  public TaskRecord copy() {
     return new TaskRecord(id, content.copy(), order, submittedAt, award, tries, steps.copy(), end);
   }
 
@@ -199,7 +231,10 @@ public record TaskRecord(
    * steps, so that a manual retry can continue after them.
    */
   public TaskRecord ended(End how) {
-    TaskRecord kept = how.status() == Status.FAILED ? this : withoutData();
+    Bytes payload =
+        content.payload().length() <= MAX_KEPT_PAYLOAD ? content.payload() : Bytes.EMPTY;
+    TaskRecord kept =
+        how.status() == Status.FAILED ? this : withData(payload, steps.withPreviews());
     return new TaskRecord(
         id, kept.content, order, submittedAt, award, tries, kept.steps, Optional.of(how));
   }
@@ -233,7 +268,7 @@ public record TaskRecord(
   }
 
   /** Returns the record of a failed task that is open again. The count of failures is reset. */
-  TaskRecord reopened(long newOrder, long now) {
+  public TaskRecord reopened(long newOrder, long now) {
     Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
     return new TaskRecord(id, content, newOrder, now, last, Tries.NONE, steps, Optional.empty());
   }
@@ -266,9 +301,9 @@ public record TaskRecord(
     end.ifPresent(it -> it.writeTo(out));
   }
 
-  /** Returns whether the binary form of a record has this id, which is in UTF-8. */
-  static boolean hasId(Bytes record, Bytes id) {
-    return new BinaryReader(record).bytes().equals(id);
+  /** Reads only the id from the binary form of a record. */
+  public static String idOf(Bytes record) {
+    return new BinaryReader(record).text();
   }
 
   public static TaskRecord fromBytes(Bytes bytes) {

@@ -1,12 +1,8 @@
 /**
- * A ledger: the log that keeps the tasks, and the state that follows from it. Every replica applies
- * the same entries ({@link dev.mesh.protocols.tasks.ledger.LedgerEntry}) in the same order, so all
- * reach the same state ({@link dev.mesh.protocols.tasks.ledger.LedgerState}). Begin with these two
- * classes.
- *
- * <p>{@link dev.mesh.protocols.tasks.ledger.TaskRecord} is one task in that state. Open tasks are
- * in memory, and {@link dev.mesh.protocols.tasks.ledger.EndedTasks} are on disk. The leader's
- * scheduler ({@code Desk}) proposes the changes, and the state accepts or refuses them.
+ * A ledger's log and the values in it. {@link dev.mesh.protocols.tasks.ledger.LedgerEntry} lists
+ * the changes that the log can hold, and {@link dev.mesh.protocols.tasks.ledger.TaskRecord} is one
+ * task. Every replica applies the same entries to its {@code LedgerState}, in the package {@code
+ * state}.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.tasks.ledger;

@@ -68,4 +68,13 @@ class AssignmentTest {
     assertRefused(assign("limited", A), "limit 'key'");
     assertRefused(assign("later", A), "waits for task 'first'");
   }
+
+  @Test
+  void doesNotOverruleAPause() {
+    desk.offer(A, 1);
+    desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
+    desk.submit("t");
+
+    assertRefused(assign("t", A), "kind 'work' is paused");
+  }
 }

@@ -19,6 +19,7 @@ import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Optional;
@@ -206,6 +207,37 @@ class ClaimsTest {
     assertTrue(wanted.accepts(requirement("work", Set.of("gpu"))));
     assertFalse(wanted.accepts(requirement("work", Set.of("gpu", "arm"))));
     assertFalse(wanted.accepts(requirement("other", Set.of())));
+  }
+
+  @Test
+  void aProgramGetsNoTaskThatMustAvoidIt() {
+    desk.submit("t", DeskFixture.spec().avoid("script").build(), "");
+
+    desk.call(claim(Optional.empty(), 1, 0));
+    assertEquals(List.of(), ids());
+    desk.call(claim(Optional.of("t"), 1, 0));
+    assertEquals(List.of(), ids());
+  }
+
+  @Test
+  void aWatchEndsWhenATaskIsReadyAndTakesNothing() {
+    desk.call(claim(Optional.empty(), 0, 10_000));
+    assertEquals(List.of(), desk.answers);
+
+    desk.submit("t");
+
+    assertEquals(1, desk.answers.stream().filter(Answer.Claimed.class::isInstance).count());
+    assertEquals(Phase.QUEUED, desk.view("t").phase());
+  }
+
+  @Test
+  void countsTheFailuresOfPrograms() {
+    desk.submit("t", DeskFixture.spec().retries(1).build(), "");
+    desk.call(claim(Optional.empty(), 1, 0));
+
+    finish(claimed().get(0), Outcome.FAILURE);
+
+    assertEquals(1, desk.counts("work").counts().get(Counter.OUTSIDE_FAILURES_TOTAL));
   }
 
   private static Requirement requirement(String kind, Set<String> capabilities) {

@@ -4,10 +4,9 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport;
@@ -16,14 +15,13 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
-import dev.mesh.protocols.tasks.ledger.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,83 +38,97 @@ final class DeskFixture {
   static final PeerId CALLER = new PeerId("caller");
   static final WorkerId A = new WorkerId(new PeerId("a"), 1);
   static final WorkerId B = new WorkerId(new PeerId("b"), 1);
-  static final DeskSettings SETTINGS = new DeskSettings(10_000, 60_000, 1 << 20, 100, 1_000, 2_000);
+  static final DeskSettings SETTINGS = settings(11_200);
 
-  final LedgerState state = new LedgerState();
+  /** With more open tasks than this, the invariants are checked only at restarts. */
+  private static final int MAX_CHECKED = 50;
+
+  final MemoryRows disk = new MemoryRows();
+  LedgerState state = new LedgerState(disk);
+  private final DeskSettings settings;
   private final Map<PeerId, Long> live = new HashMap<>(Map.of(A.peer(), 1L, B.peer(), 1L));
   private final Map<PeerId, Long> stopped = new HashMap<>();
   private Desk desk;
-  long now = 1_000_000;
+  long now = 1_000_000_000;
+  private long monotonic;
   private long calls;
 
   /** The messages of the last turn. */
   List<Answer> answers = List.of();
 
   Map<PeerId, Orders> orders = Map.of();
-  List<Desk.Lookup> lookups = List.of();
+
+  /** The most changes in one entry of the last turn. */
+  int largestEntry;
 
   /** The latest sessions that the desk has given to its host for a check. */
   Desk.Sessions sessions = new Desk.Sessions(Set.of(), Set.of());
 
   DeskFixture() {
+    this(SETTINGS);
+  }
+
+  DeskFixture(DeskSettings settings) {
+    this.settings = settings;
+    changeLeader();
+  }
+
+  static DeskSettings settings(long maxOpenBytes) {
+    return new DeskSettings(maxOpenBytes, 1 << 20, 60_000, 600_000, 1 << 20, 100, 1_000, 2_000);
+  }
+
+  private Moment moment() {
+    return new Moment(now, monotonic);
+  }
+
+  void checkpoint() {
+    disk.store(state);
+  }
+
+  /** Stores the state, reads it again, and creates a new desk. */
+  void restart() {
+    checkpoint();
+    long reads = disk.reads;
+    state.checkInvariants();
+    disk.reads = reads;
+    state = new LedgerState(disk);
     changeLeader();
   }
 
   /** Creates a new desk from the same state, as a new leader does. */
   void changeLeader() {
     HashPlacement ring = new HashPlacement(Ring.of(Map.of(A.peer(), "", B.peer(), "")));
-    desk = new Desk(state, SETTINGS, ring, bound -> 0, now);
+    desk = new Desk(state, LedgerId.ONLY, settings, ring, bound -> 0, moment());
   }
 
   // ---- callers
 
-  static TaskSpec spec(int priority, int retries, long deadline) {
-    return spec(priority, retries, deadline, Predecessors.NONE, Optional.empty());
+  static SpecBuilder spec() {
+    return new SpecBuilder();
   }
 
-  private static TaskSpec spec(
-      int priority, int retries, long deadline, Predecessors after, Optional<Limit> limit) {
-    Bytes requirement = new Requirement("work", Set.of(), Way.AUCTION).toBytes();
-    return new TaskSpec(
-        requirement, priority, retries, 0, deadline, after, limit, Optional.empty());
+  static TaskSpec spec(int priority, int retries, long deadline) {
+    return spec().priority(priority).retries(retries).deadline(deadline).build();
   }
 
   void submitToGroup(String id, String group) {
-    TaskSpec spec = spec(0, 0, Long.MAX_VALUE);
-    submit(
-        id,
-        new TaskSpec(
-            spec.requirement(),
-            0,
-            0,
-            0,
-            Long.MAX_VALUE,
-            Predecessors.NONE,
-            Optional.empty(),
-            Optional.of(group)),
-        "");
+    submit(id, spec().group(group).build(), "");
   }
 
   void submit(String id) {
-    submit(id, spec(0, 0, Long.MAX_VALUE), "");
+    submit(id, spec().build(), "");
   }
 
   void submitAfter(String id, String... tasks) {
-    submit(
-        id,
-        spec(0, 0, Long.MAX_VALUE, new Predecessors(List.of(tasks), false), Optional.empty()),
-        "");
+    submit(id, spec().after(tasks).build(), "");
   }
 
   void submit(String id, int priority, int retries, Limit limit) {
-    submit(id, spec(priority, retries, Long.MAX_VALUE, Predecessors.NONE, Optional.of(limit)), "");
+    submit(id, spec().priority(priority).retries(retries).limit(limit).build(), "");
   }
 
   void submitAfterAny(String id, String... tasks) {
-    submit(
-        id,
-        spec(0, 0, Long.MAX_VALUE, new Predecessors(List.of(tasks), true), Optional.empty()),
-        "");
+    submit(id, spec().afterAny(tasks).build(), "");
   }
 
   void submit(String id, TaskSpec spec, String payload) {
@@ -124,18 +136,7 @@ final class DeskFixture {
   }
 
   void submit(String id, String kind, Limit limit) {
-    Bytes requirement = new Requirement(kind, Set.of(), Way.AUCTION).toBytes();
-    TaskSpec spec =
-        new TaskSpec(
-            requirement,
-            0,
-            0,
-            0,
-            Long.MAX_VALUE,
-            Predecessors.NONE,
-            Optional.of(limit),
-            Optional.empty());
-    submit(id, spec, "");
+    submit(id, spec().kind(kind).limit(limit).build(), "");
   }
 
   /** Reports the results of several tasks at once. */
@@ -147,9 +148,8 @@ final class DeskFixture {
     report(worker, Optional.empty(), 0, results, List.of());
   }
 
-  void retry(TaskRecord failed) {
-    desk.reopen(CALLER, new Call.Retry(++calls, failed.id()), failed, now);
-    turn();
+  void retry(String id) {
+    call(new Call.Retry(++calls, id));
   }
 
   void call(Call call) {
@@ -159,21 +159,19 @@ final class DeskFixture {
 
   /** Receives a call but runs no turn, as if the log had no room now. */
   void receive(Call call) {
-    desk.receive(CALLER, call, now);
+    desk.receive(CALLER, call, moment());
   }
 
   /** Returns the present state of a task. */
   Answer.TaskView view(String id) {
     call(new Call.Get(++calls, id, 0));
-    if (lookups.isEmpty() && answers.get(0) instanceof Answer.Found found) {
-      return found.task();
-    }
-    int page = state.ended().pageOf(id);
-    return EndedTasks.read(state.ended().recordsInMemory(page).orElseThrow()).stream()
-        .filter(task -> task.id().equals(id))
-        .map(Answer.TaskView::of)
-        .findFirst()
-        .orElseThrow();
+    return ((Answer.Found) answers.get(0)).task();
+  }
+
+  Answer.KindCounts counts(String kind) {
+    call(new Call.GetCounts(++calls, ""));
+    return ((Answer.Counted) answers.get(0))
+        .kinds().stream().filter(it -> it.kind().equals(kind)).findAny().orElseThrow();
   }
 
   /** Returns the tasks that a program has got for its claim in the last turn. */
@@ -227,7 +225,9 @@ final class DeskFixture {
       List<Result> results,
       List<Running> running) {
     desk.receive(
-        new WorkerReport(worker, bid, held, Long.MAX_VALUE, results, running, List.of()), 0.5, now);
+        new WorkerReport(worker, bid, held, Long.MAX_VALUE, results, running, List.of()),
+        0.5,
+        moment());
     turn();
   }
 
@@ -238,7 +238,7 @@ final class DeskFixture {
         new WorkerReport(
             worker, Optional.empty(), 0, Long.MAX_VALUE, List.of(), List.of(), returned),
         0.5,
-        now);
+        moment());
     turn();
   }
 
@@ -268,24 +268,36 @@ final class DeskFixture {
 
   // ---- time
 
+  /** Moves the wall clock alone. */
+  void jump(long millis) {
+    now += millis;
+    pass(0);
+  }
+
   void pass(long millis) {
     now += millis;
-    desk.tick(new WorkerLiveness(live, Map.of(), stopped), now)
+    monotonic += millis;
+    desk.tick(new WorkerLiveness(live, Map.of(), stopped), moment())
         .ifPresent(latest -> sessions = latest);
-    desk.forgetOld(now);
+    desk.forgetOld(moment());
     turn();
   }
 
   private void turn() {
     answers = new ArrayList<>();
     orders = new HashMap<>();
-    lookups = new ArrayList<>();
+    largestEntry = 0;
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
-      desk.committed(state.apply(entry.get()));
+      Bytes verdicts = state.apply(entry.get());
+      largestEntry = Math.max(largestEntry, verdicts.length());
+      if (state.kinds().total().open() <= MAX_CHECKED) {
+        state.checkInvariants();
+      }
+      desk.committed(verdicts);
     }
     Desk.Output turn = desk.takeOutput();
     turn.answers().values().forEach(answers::addAll);
     orders.putAll(turn.orders());
-    lookups.addAll(turn.lookups());
+    turn.reads().forEach(read -> answers.add(read.answer().get()));
   }
 }

@@ -19,15 +19,13 @@ import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.LedgerState;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,16 +44,8 @@ class DeskTest {
     return assertInstanceOf(Found.class, desk.answers.get(0)).task();
   }
 
-  private TaskRecord record(String id) {
-    int page = desk.state.ended().pageOf(id);
-    return EndedTasks.read(desk.state.ended().recordsInMemory(page).orElseThrow()).stream()
-        .filter(task -> task.id().equals(id))
-        .findFirst()
-        .orElseThrow();
-  }
-
   private Status ended(String id) {
-    return record(id).end().orElseThrow().status();
+    return desk.view(id).record().end().orElseThrow().status();
   }
 
   @Test
@@ -91,7 +81,10 @@ class DeskTest {
     desk.submit("t");
     desk.end(A, desk.award(A), Outcome.SUCCESS, "");
     desk.submit("t");
-    assertInstanceOf(Desk.Lookup.Find.class, desk.lookups.get(0));
+    assertEquals(
+        Phase.COMPLETED, assertInstanceOf(Found.class, desk.answers.get(0)).task().phase());
+    desk.submit("t", spec(0, 0, Long.MAX_VALUE), "other");
+    assertEquals(Reason.CONFLICT, refusal());
   }
 
   @Test
@@ -241,9 +234,8 @@ class DeskTest {
     desk.offer(A, 1);
     desk.submit("t");
     AwardedTask first = desk.award(A);
-    TaskRecord task = desk.state.openTask("t").orElseThrow();
     desk.end(A, first, Outcome.FAILURE, "broken");
-    desk.retry(task.ended(new End(Status.FAILED, Bytes.utf8("broken"), 1, 2)));
+    desk.retry("t");
     AwardedTask second = desk.award(A);
     assertTrue(second.token() > first.token());
     desk.end(A, first, Outcome.SUCCESS, "late");
@@ -331,12 +323,11 @@ class DeskTest {
     desk.offer(A, 1);
     desk.submit("t");
     desk.end(A, desk.award(A), Outcome.FAILURE, "broken");
-    TaskRecord failed = record("t");
-    desk.retry(failed);
+    desk.retry("t");
     desk.end(A, desk.award(A), Outcome.SUCCESS, "");
-    desk.retry(failed);
+    desk.retry("t");
     assertTrue(desk.state.openTask("t").isEmpty());
-    assertEquals(1, desk.lookups.size());
+    assertEquals(Status.COMPLETED, ended("t"));
   }
 
   @Test
@@ -344,7 +335,7 @@ class DeskTest {
     long retention = DeskFixture.SETTINGS.retentionMillis();
     desk.submit("t", DeskFixture.spec(0, 0, desk.now + 3 * retention), "");
     desk.call(new Call.Cancel(desk.nextCall(), "t"));
-    desk.state.checkpoint();
+    desk.checkpoint();
     desk.pass(retention + 1);
     desk.pass(retention);
     desk.submit("t");
@@ -356,7 +347,7 @@ class DeskTest {
   void dropsAnEndedTaskAfterTheRetentionAndItsIdAfterTwiceThat() {
     desk.submit("t");
     desk.call(new Call.Cancel(desk.nextCall(), "t"));
-    desk.state.checkpoint();
+    desk.checkpoint();
     desk.pass(DeskFixture.SETTINGS.retentionMillis() + 1);
     desk.submit("t");
     assertEquals(Reason.GONE, refusal());
@@ -367,11 +358,10 @@ class DeskTest {
 
   @Test
   void forgetsTheOldestIdsEarlyIfVeryManyTasksWereDropped() {
-    TaskContent content = TaskContent.of(DeskFixture.spec(0, 0, Long.MAX_VALUE), Bytes.EMPTY);
-    TaskRecord.End end = new TaskRecord.End(TaskRecord.Status.CANCELLED, Bytes.EMPTY, 0, desk.now);
-    for (int i = 0; i < Desk.MAX_DROPPED_IDS + 50_000; i++) {
-      desk.state.submit("t" + i, content, Optional.empty());
-      desk.state.end("t" + i, 0, end);
+    EndedTasks ended = desk.state.ended();
+    for (int i = 0; i < Forgetting.MAX_DROPPED_IDS + 100_000; i++) {
+      ended.addId(IdHash.of("t" + i), true, desk.now);
+      ended.endPageIfFull();
     }
     desk.pass(1);
     desk.submit("t50000");

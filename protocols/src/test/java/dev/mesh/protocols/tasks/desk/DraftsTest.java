@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Stamp;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -12,8 +14,8 @@ class DraftsTest {
   private final Drafts drafts = new Drafts();
 
   private void propose() {
-    drafts.latest(0);
-    drafts.take();
+    drafts.latest();
+    drafts.take(Stamp.ZERO, LedgerId.ONLY);
   }
 
   @Test
@@ -27,8 +29,8 @@ class DraftsTest {
   @Test
   void aFullEntryDoesNotWait() {
     propose();
-    drafts.latest(0).entry.retry("t", 1, "x".repeat(300_000), 0);
-    drafts.latest(0);
+    drafts.latest().entry.retry("t", 1, "x".repeat(300_000), 0);
+    drafts.latest();
     assertTrue(drafts.isDue(0));
   }
 

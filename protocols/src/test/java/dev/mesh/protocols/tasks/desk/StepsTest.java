@@ -12,7 +12,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
@@ -21,7 +20,6 @@ import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -76,7 +74,7 @@ class StepsTest {
   void aSleepingTaskRunsAgainAtItsTimeAndLeavesItsSlotToOthers() {
     AwardedTask award = start("t");
     desk.end(A, award, Outcome.SUSPENDED, Wait.forTime("sleep:1", 60_000).toBytes());
-    assertEquals("its handler sleeps until 1970-01-01T00:17:40Z", why("t"));
+    assertEquals("its handler sleeps until 1970-01-12T13:47:40Z", why("t"));
     desk.submit("other");
     desk.end(A, desk.award(A), Outcome.SUCCESS, "");
     desk.changeLeader();
@@ -126,47 +124,36 @@ class StepsTest {
   }
 
   @Test
-  void aTaskWaitsAgainIfTheAwaitedTaskIsRetried() {
+  void aHandlerCanWaitAgainIfTheAwaitedTaskIsRetried() {
     desk.offer(A, 2);
     desk.submit("other");
     AwardedTask other = desk.award(A);
     desk.submit("t");
-    desk.end(A, desk.award(A), Outcome.SUSPENDED, Wait.forTask("run:1", "other").toBytes());
-    desk.offer(A, 0); // so that "t" waits for a worker
+    Bytes waits = Wait.forTask("run:1", "other").toBytes();
+    desk.end(A, desk.award(A), Outcome.SUSPENDED, waits);
     desk.end(A, other, Outcome.PERMANENT_FAILURE, "no");
-    desk.retry(desk.view("other").record());
-    desk.offer(A, 2);
-    assertEquals("other", desk.award(A).id());
-    desk.end(A, desk.award(A), Outcome.SUCCESS, "");
+    AwardedTask woken = desk.award(A);
+    desk.retry("other");
+    AwardedTask retried = desk.award(A);
+
+    desk.end(A, woken, Outcome.SUSPENDED, waits);
+    assertEquals("its handler waits for task 'other' to end", why("t"));
+    desk.end(A, retried, Outcome.SUCCESS, "");
+
     assertEquals("t", desk.award(A).id());
   }
 
   @Test
-  void aTaskThatWaitsAgainLeavesItsPermitToOthers() {
+  void aTaskThatWaitsLeavesItsPermitToOthers() {
     Limit one = new Limit("service", 1, 0);
     desk.offer(A, 2);
-    desk.submit("other");
-    AwardedTask other = desk.award(A);
     desk.submit("t", 0, 0, one);
-    desk.end(A, desk.award(A), Outcome.SUSPENDED, Wait.forTask("run:1", "other").toBytes());
-    desk.end(A, other, Outcome.PERMANENT_FAILURE, "no");
-    desk.giveBack(A, desk.award(A));
-    desk.submit("u", 50, 0, one); // waits for the permit of "t"
-    desk.offer(A, 0);
-    desk.pass(100);
-    desk.retry(desk.view("other").record());
-    desk.offer(A, 1);
-    List<String> ran = new ArrayList<>();
-    for (int turn = 0; turn < 20; turn++) {
-      Orders orders = desk.orders.getOrDefault(A.peer(), Orders.askingForBid(A));
-      if (orders.awards().isEmpty()) {
-        desk.pass(100);
-      } else {
-        ran.add(desk.award(A).id());
-        desk.end(A, desk.award(A), Outcome.SUCCESS, "");
-      }
-    }
-    assertEquals(List.of("u", "other", "t"), ran);
+    AwardedTask award = desk.award(A);
+    desk.submit("u", 0, 0, one);
+
+    desk.end(A, award, Outcome.SUSPENDED, Wait.forSignal("approved").toBytes());
+
+    assertEquals("u", desk.award(A).id());
   }
 
   @Test

@@ -57,14 +57,14 @@ class TaskGroupWaitersTest {
     desk.submitToGroup("other", "h");
     desk.call(new Call.CancelGroup(desk.nextCall(), "g"));
     assertEquals(2, answer().cancelled());
-    assertEquals(1, desk.state.openTasks().size());
+    assertEquals(1, desk.state.kinds().total().open());
   }
 
   @Test
   void forgetsAGroupWithItsLastTask() {
     desk.submitToGroup("a", "g");
     desk.call(new Call.CancelGroup(desk.nextCall(), "g"));
-    desk.state.checkpoint();
+    desk.checkpoint();
     desk.pass(DeskFixture.SETTINGS.retentionMillis() - 1);
     await(0);
     assertEquals(1, answer().cancelled());

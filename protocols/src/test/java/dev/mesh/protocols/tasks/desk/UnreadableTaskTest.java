@@ -11,6 +11,8 @@ import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import java.util.Optional;
@@ -48,8 +50,10 @@ class UnreadableTaskTest {
   @ParameterizedTest
   @MethodSource("specsOfALaterBuild")
   void aReplicaStopsIfItIsCommitted(Bytes spec) {
-    LedgerEntry entry = new LedgerEntry(desk.now, 64);
+    LedgerEntry entry = new LedgerEntry(64);
     entry.submit("new", new TaskContent(1, spec, Bytes.EMPTY), Optional.empty());
-    assertThrows(UnreadableCommandException.class, () -> desk.state.apply(entry.toBytes()));
+    assertThrows(
+        UnreadableCommandException.class,
+        () -> desk.state.apply(entry.toBytes(Stamp.ZERO, LedgerId.ONLY)));
   }
 }

@@ -14,7 +14,7 @@ import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
-import dev.mesh.protocols.tasks.ledger.EndedTasks;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.io.IOException;
 import java.nio.file.Path;

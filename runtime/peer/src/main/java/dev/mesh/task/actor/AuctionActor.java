@@ -5,8 +5,11 @@ import dev.mesh.lock.Locks;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +25,8 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * <p>An auction that fails starts again with a new desk, like the auction of a new leader.
  */
 final class AuctionActor extends BatchingActor {
+  private static final Duration MAIL_TIMEOUT = Duration.ofMillis(Desk.MAIL_TIMEOUT_MILLIS);
+
   /** Peers have joined or left, so hash placement needs a new ring. */
   enum RingChanged implements TaskMessage {
     NOW
@@ -34,11 +39,13 @@ final class AuctionActor extends BatchingActor {
    * The parts that an auction consists of.
    *
    * @param sessions the sessions under which programs outside the mesh hold tasks
+   * @param client carries the letters to other ledgers
    */
-  record Parts(LedgerId ledger, DeskHost host, Locks sessions) {}
+  record Parts(LedgerId ledger, DeskHost host, Locks sessions, LedgerClient client) {}
 
   private final TaskActors.Environment peer;
   private final TaskRouter router;
+  private final Parts parts;
   private final int ledger;
   private final DeskHost host;
   private final Locks sessions;
@@ -52,6 +59,7 @@ final class AuctionActor extends BatchingActor {
     super(context);
     this.peer = peer;
     this.router = router;
+    this.parts = parts;
     this.ledger = parts.ledger().number();
     this.host = parts.host();
     this.sessions = parts.sessions();
@@ -60,8 +68,8 @@ final class AuctionActor extends BatchingActor {
     scheduleFlush();
   }
 
-  private long now() {
-    return clock.millis();
+  private Moment now() {
+    return new Moment(clock.millis(), MeshClock.monotonicMillis());
   }
 
   @Override
@@ -84,12 +92,13 @@ final class AuctionActor extends BatchingActor {
       desk.updateRing(peer.placement().ring().get());
     } else if (message == TaskMessage.Tidy.NOW) {
       desk.forgetOld(now());
+      host.updateFreeDisk();
       announce(false);
     }
   }
 
   private void receive(PeerId sender, TaskFrame frame, Desk desk) {
-    long now = now();
+    Moment now = now();
     if (frame instanceof TaskFrame.Calls it) {
       it.calls().forEach(call -> desk.receive(sender, call, now));
     } else if (frame instanceof TaskFrame.Report it) {
@@ -100,7 +109,7 @@ final class AuctionActor extends BatchingActor {
   private void openDesk() {
     if (host.needsDesk()) {
       boolean restarted = host.hadDesk();
-      host.open(peer.placement().ring().get(), now());
+      host.open(parts.ledger(), peer.placement().ring().get(), now());
       announce(restarted);
     }
   }
@@ -131,23 +140,28 @@ final class AuctionActor extends BatchingActor {
     long term = host.term();
     output.orders().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Work(term, it)));
     output.answers().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Answers(it)));
-    output.lookups().forEach(it -> resume(desk, host.answer(it), answer -> found(it, answer)));
+    for (Desk.Read it : output.reads()) {
+      resume(
+          desk,
+          host.read(it),
+          answer -> router.send(it.caller(), ledger, new TaskFrame.Answers(List.of(answer))));
+    }
+    output.mail().forEach((to, letters) -> deliver(to, letters, desk));
+  }
+
+  /** Sends letters to another ledger. Without an answer, the desk sends them again. */
+  private void deliver(int to, Letter.Batch letters, Desk desk) {
+    resume(
+        desk,
+        parts
+            .client()
+            .open(to, number -> new Call.Deliver(number, letters), Optional.of(MAIL_TIMEOUT)),
+        answer -> desk.delivered(to, (Answer.Delivered) answer));
   }
 
   /** Continues in a turn of this actor when a stage has completed. */
   private <T> void resume(Desk desk, CompletionStage<T> stage, Consumer<T> work) {
     stage.thenAccept(value -> self.tell(new Resumed(desk, () -> work.accept(value))));
-  }
-
-  private void found(Desk.Lookup lookup, Answer answer) {
-    boolean reopened =
-        lookup instanceof Desk.Lookup.Find find
-            && find.call() instanceof Call.Retry retry
-            && answer instanceof Answer.Found task
-            && host.reopen(find.caller(), retry, task.task(), now());
-    if (!reopened) {
-      router.send(lookup.caller(), ledger, new TaskFrame.Answers(List.of(answer)));
-    }
   }
 
   @Override

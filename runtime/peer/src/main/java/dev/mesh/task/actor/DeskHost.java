@@ -3,18 +3,13 @@ package dev.mesh.task.actor;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.desk.Desk.Lookup;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
@@ -57,7 +52,7 @@ final class DeskHost implements LeaderService {
   /** Drops the desk of an auction that has failed or stopped. */
   void detach() {
     wake = () -> {};
-    desk = Optional.empty();
+    closeDesk();
   }
 
   @Override
@@ -72,6 +67,11 @@ final class DeskHost implements LeaderService {
   @Override
   public void end() {
     log = Optional.empty();
+    closeDesk();
+  }
+
+  private void closeDesk() {
+    desk.ifPresent(Desk::close);
     desk = Optional.empty();
   }
 
@@ -88,8 +88,9 @@ final class DeskHost implements LeaderService {
   }
 
   /** Creates the desk. Call this when {@link #needsDesk} is true. */
-  void open(HashPlacement ring, long now) {
-    desk = Optional.of(new Desk(machine.state(), settings, ring, random, now));
+  void open(LedgerId ledger, HashPlacement ring, Moment now) {
+    desk = Optional.of(new Desk(machine.state(), ledger, settings, ring, random, now));
+    updateFreeDisk();
     hadDesk = true;
     proposing = false;
   }
@@ -173,49 +174,12 @@ final class DeskHost implements LeaderService {
     }
   }
 
-  /** Reads ended tasks. The stage completes on any thread, with the answer for the caller. */
-  CompletionStage<Answer> answer(Lookup lookup) {
-    if (lookup instanceof Lookup.Find find) {
-      return machine
-          .ended()
-          .find(find.call(), find.id(), find.page())
-          .thenApply(answer -> checked(find.call(), answer));
-    }
-    Lookup.AddEnded list = (Lookup.AddEnded) lookup;
-    return machine.ended().complete(list.call(), list.open());
+  void updateFreeDisk() {
+    desk.ifPresent(it -> it.updateFreeDisk(machine.freeDiskBytes()));
   }
 
-  /**
-   * Refuses a submission if an ended task with the same id has different content, and refuses to
-   * retry a task whose payload is unknown.
-   */
-  private static Answer checked(Call call, Answer answer) {
-    if (!(answer instanceof Answer.Found found)) {
-      return answer;
-    }
-    TaskRecord task = found.task().record();
-    if (call instanceof Call.Submit submit && !task.content().mayBeRepeatedBy(submit.content())) {
-      return new Answer.Refused(call.number(), Reason.CONFLICT, Desk.conflict(task.id()));
-    } else if (call instanceof Call.Retry && hasFailed(task) && task.content().isPayloadUnknown()) {
-      String message =
-          "task '%s' was migrated without its payload; submit it again under a new id"
-              .formatted(task.id());
-      return new Answer.Refused(call.number(), Reason.INVALID, message);
-    }
-    return answer;
-  }
-
-  private static boolean hasFailed(TaskRecord task) {
-    return task.end().filter(end -> end.status() == Status.FAILED).isPresent();
-  }
-
-  /** Runs a task again if it has failed. Returns whether it had failed. */
-  boolean reopen(PeerId caller, Call.Retry call, TaskView found, long now) {
-    TaskRecord task = found.record();
-    boolean failed = hasFailed(task);
-    if (failed && desk.isPresent()) {
-      desk.get().reopen(caller, call, task, now);
-    }
-    return failed;
+  /** Makes an answer that needs the disk. The stage completes on any thread. */
+  CompletionStage<Answer> read(Desk.Read read) {
+    return machine.read(read.answer());
   }
 }

@@ -32,6 +32,7 @@ final class TaskCall extends OpenCalls.Call<Answer> {
         !(call instanceof Call.Get
             || call instanceof Call.GetGroup
             || call instanceof Call.GetPaused
+            || call instanceof Call.GetCounts
             || call instanceof Call.ListTasks);
     this.givenUp = givenUp;
   }

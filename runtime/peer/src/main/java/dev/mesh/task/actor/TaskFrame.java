@@ -123,6 +123,12 @@ sealed interface TaskFrame {
   private static int bytes(Answer answer) {
     if (answer instanceof Answer.Claimed claimed) {
       return bytes(claimed.tasks(), TaskFrame::bytes);
+    } else if (answer instanceof Answer.Listed listed) {
+      return bytes(listed.tasks(), Answer.TaskView::bytes);
+    } else if (answer instanceof Answer.Ready ready) {
+      return (ready.ready().size() + ready.held().size()) * OTHER_BYTES;
+    } else if (answer instanceof Answer.Counted counted) {
+      return counted.kinds().size() * 2 * ITEM_BYTES;
     }
     return answer instanceof Answer.Found found ? found.task().bytes() : 0;
   }

@@ -115,7 +115,8 @@ final class TasksActor extends AbstractBehavior<TaskMessage> {
 
   private void startAuction(int ledger, DeskHost host) {
     AuctionActor.Parts auction =
-        new AuctionActor.Parts(new LedgerId(ledger, ledgers.size()), host, parts.sessions());
+        new AuctionActor.Parts(
+            new LedgerId(ledger, ledgers.size()), host, parts.sessions(), parts.client());
     ActorRef<TaskMessage> actor =
         spawn("auction-" + ledger, RESTART, it -> new AuctionActor(it, peer, router, auction));
     getContext().watchWith(actor, new AuctionStopped(ledgers.get(ledger)));

@@ -1,7 +1,8 @@
 package dev.mesh.task.builtin;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.raft.Input;
+import dev.mesh.protocols.tasks.state.Outcomes;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskView;
@@ -70,8 +71,8 @@ public final class NotifyKind implements TypedHandler<Notification> {
     if (refusal.isPresent()) {
       throw new PermanentFailure(refusal.get().getMessage());
     }
-    // A step stores the body, because the mesh may drop the ended task before the URL answers.
-    byte[] body = input.task().step("body", () -> body(call.task()));
+    // The ledger stores this step when the task ends. Only a migrated notification may lack it.
+    byte[] body = input.task().step(Outcomes.REPORT_STEP, () -> body(call.task()));
     return post(call.url(), body);
   }
 
@@ -104,12 +105,7 @@ public final class NotifyKind implements TypedHandler<Notification> {
   private byte[] body(String id) throws Exception {
     try {
       TaskView task = tasks.get(id).toCompletableFuture().get();
-      return Json.bytes(
-          JsonNodeFactory.instance
-              .objectNode()
-              .put("id", task.id())
-              .put("kind", task.kind())
-              .put("status", task.status().text()));
+      return Outcomes.report(task.id(), task.kind(), task.status().text()).toArray();
     } catch (ExecutionException e) {
       throw Failures.unwrap(e) instanceof Exception cause ? cause : e;
     }

@@ -15,7 +15,6 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +77,9 @@ final class TaskReads {
             query.status().map(TaskViews::phase), query.limit(), query.after(), query.group());
     boolean stale = ledgers.readOnly().isPresent();
     return askAll(number -> new Call.ListTasks(number, filter))
-        .thenApply(parts -> merge(parts.stream().map(Answer.Listed.class::cast).toList(), filter))
+        .thenApply(
+            parts ->
+                Answer.Listed.merge(parts.stream().map(Answer.Listed.class::cast).toList(), filter))
         .thenCompose(
             part -> {
               for (Answer.TaskView task : part.tasks()) {
@@ -92,23 +93,6 @@ final class TaskReads {
               int rest = query.limit() - part.tasks().size();
               return list(new Query(query.status(), rest, last, query.group()), found);
             });
-  }
-
-  /** Merges the lists of all ledgers, as far as none of them was cut. */
-  private static Answer.Listed merge(List<Answer.Listed> parts, Call.Filter filter) {
-    Optional<String> cut =
-        parts.stream()
-            .filter(Answer.Listed::isCut)
-            .map(part -> part.tasks().get(part.tasks().size() - 1).record().id())
-            .min(Comparator.naturalOrder());
-    List<Answer.TaskView> tasks =
-        parts.stream()
-            .flatMap(part -> part.tasks().stream())
-            .filter(it -> cut.isEmpty() || it.record().id().compareTo(cut.get()) <= 0)
-            .sorted(Comparator.comparing(it -> it.record().id()))
-            .limit(filter.limit())
-            .toList();
-    return new Answer.Listed(0, tasks, cut.isPresent() && tasks.size() < filter.limit());
   }
 
   /** Sends a call that changes nothing to every ledger. Fails unless all of them answer. */

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.protocols.tasks.state.Outcomes;
 import dev.mesh.task.Task;
 import java.net.URI;
 
@@ -10,7 +11,7 @@ import java.net.URI;
  */
 public record Notification(String task, URI url) {
   /** The kind of these tasks. */
-  public static final String KIND = "notify";
+  public static final String KIND = Outcomes.NOTIFY_KIND;
 
   /**
    * Returns the notification task, which waits in the ledger until {@code other} has ended. Both

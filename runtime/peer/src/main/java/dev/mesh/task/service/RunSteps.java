@@ -116,12 +116,10 @@ final class RunSteps implements DurableSteps {
     if (use(name).isPresent()) {
       return;
     }
-    long left =
-        isAwaited(name) ? award.steps().until() - award.at() : Math.max(0, duration.toMillis());
-    if (isAwaited(name) && left <= 0) {
-      finish(name, Bytes.EMPTY);
+    if (isAwaited(name)) {
+      finish(name, Bytes.EMPTY); // the ledger awards no task before its sleep is over
     } else {
-      suspend(Wait.forTime(name, left));
+      suspend(Wait.forTime(name, Math.max(0, duration.toMillis())));
     }
   }
 

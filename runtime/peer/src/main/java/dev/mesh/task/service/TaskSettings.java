@@ -26,6 +26,9 @@ public record TaskSettings(
     Optional<Path> executionLog) {
   private static final int MIB = 1 << 20;
 
+  /** A held task may be in the heap several times: in the ledger, a message, and the worker. */
+  private static final int HEAP_PER_HELD_BYTE = 6;
+
   /** A peer with tasks counts as lost when it has been absent for this long. */
   private static final long LOST_AFTER_MILLIS = 2_000;
 
@@ -39,10 +42,12 @@ public record TaskSettings(
     int slots = tasks.integer("slots", 0, 10_000);
     String log = tasks.config().getString("execution-log");
     return new TaskSettings(
-        (int) tasks.bytes("max-payload", 1, MIB / 8),
+        (int) tasks.bytes("max-payload", 1, MIB / 4),
         new DeskSettings(
-            tasks.bytes("max-open-bytes", MIB, Long.MAX_VALUE),
-            tasks.duration("retention", Duration.ZERO, Duration.ofDays(36_500)).toMillis(),
+            maxOpenBytes(tasks),
+            Runtime.getRuntime().maxMemory() / HEAP_PER_HELD_BYTE,
+            retention(tasks, "retention"),
+            failedRetention(tasks),
             tasks.bytes("max-ended-bytes", MIB, Long.MAX_VALUE),
             backoff(tasks, "retry-backoff-min"),
             backoff(tasks, "retry-backoff-max"),
@@ -55,6 +60,21 @@ public record TaskSettings(
                 tasks.config().getStringList("readable-folders").stream().map(Path::of).toList()),
         NotifySettings.of(tasks.sub("notify")),
         log.isEmpty() ? Optional.empty() : Optional.of(tasks.parsed("execution-log", Path::of)));
+  }
+
+  private static long maxOpenBytes(CheckedConfig tasks) {
+    return "auto".equals(tasks.config().getAnyRef("max-open-bytes"))
+        ? DeskSettings.BY_DISK
+        : tasks.bytes("max-open-bytes", MIB, Long.MAX_VALUE);
+  }
+
+  private static long retention(CheckedConfig tasks, String key) {
+    return tasks.duration(key, Duration.ZERO, Duration.ofDays(36_500)).toMillis();
+  }
+
+  /** A failed task is kept at least as long as any other. */
+  private static long failedRetention(CheckedConfig tasks) {
+    return Math.max(retention(tasks, "retention"), retention(tasks, "failed-retention"));
   }
 
   private static long backoff(CheckedConfig tasks, String key) {

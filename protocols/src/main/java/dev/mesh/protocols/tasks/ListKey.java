@@ -1,0 +1,20 @@
+package dev.mesh.protocols.tasks;
+
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.util.Comparator;
+
+/**
+ * What the order of a list of tasks depends on.
+ *
+ * @param submittedAt by the wall clock; a list in the order of the ids ignores it
+ */
+public record ListKey(long submittedAt, String id) {
+  static final Comparator<ListKey> BY_ID = Comparator.comparing(ListKey::id);
+
+  static final Comparator<ListKey> OLDEST_FIRST =
+      Comparator.comparingLong(ListKey::submittedAt).thenComparing(BY_ID);
+
+  public static ListKey of(TaskRecord task) {
+    return new ListKey(task.submittedAt(), task.id());
+  }
+}

@@ -1,0 +1,180 @@
+package dev.mesh.protocols.tasks.desk;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Line;
+import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.state.Lines;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** The heads of the ledger's lines with one {@link Line.Purpose}. */
+final class LineHeads {
+  /** A task waits this much less for each level of its priority. */
+  private static final long MILLIS_PER_PRIORITY = 10_000;
+
+  /**
+   * The order in which due tasks are served: by the time of submission, less {@value
+   * #MILLIS_PER_PRIORITY} ms for each level of priority. So low priorities do not starve.
+   */
+  static final Comparator<Place> BY_RANK =
+      Comparator.<Place>comparingLong(
+              it -> it.position().since() - it.line().priority() * MILLIS_PER_PRIORITY)
+          .thenComparingLong(it -> it.position().order())
+          .thenComparing(it -> it.position().id());
+
+  private final Lines rows;
+  private final LedgerClock clock;
+  private final Map<Bytes, Map<Line, LineHead>> byRequirement = new HashMap<>();
+
+  /** The tasks that are skipped for now, with their places as far as they have come up. */
+  private final Map<String, Set<Place>> withheld = new HashMap<>();
+
+  private int lines;
+
+  LineHeads(Lines rows, LedgerClock clock) {
+    this.rows = rows;
+    this.clock = clock;
+  }
+
+  // ---- following the state
+
+  void addStored(Line line) {
+    open(line, true);
+  }
+
+  private LineHead open(Line line, boolean hasRows) {
+    Line copy = Line.fromBytes(line.toBytes()); // the original would keep a log entry in the heap
+    LineHead head = new LineHead(copy, rows, hasRows);
+    byRequirement.computeIfAbsent(copy.requirement(), any -> new HashMap<>()).put(copy, head);
+    lines++;
+    return head;
+  }
+
+  private Optional<LineHead> find(Line line) {
+    return Optional.ofNullable(byRequirement.getOrDefault(line.requirement(), Map.of()).get(line));
+  }
+
+  void add(Place place) {
+    find(place.line()).orElseGet(() -> open(place.line(), false)).add(place.position());
+  }
+
+  void remove(Place place) {
+    find(place.line()).ifPresent(head -> head.remove(place.position()));
+    Set<Place> skipped = withheld.get(place.position().id());
+    if (skipped != null) {
+      skipped.remove(place);
+    }
+  }
+
+  void trim() {
+    byRequirement.values().forEach(heads -> heads.values().forEach(LineHead::trim));
+    dropEmpty();
+  }
+
+  void dropEmpty() {
+    byRequirement.values().forEach(heads -> heads.values().removeIf(it -> it.first().isEmpty()));
+    byRequirement.values().removeIf(Map::isEmpty);
+    lines = byRequirement.values().stream().mapToInt(Map::size).sum();
+  }
+
+  /** Returns the number of lines, with those that have become empty since {@link #dropEmpty}. */
+  int lines() {
+    return lines;
+  }
+
+  boolean hasLineFor(Bytes requirement) {
+    return byRequirement.containsKey(requirement);
+  }
+
+  // ---- tasks with an uncommitted change
+
+  /** Skips a task until {@link #release}. */
+  void withhold(String id) {
+    withheld.computeIfAbsent(id, any -> new HashSet<>(2));
+  }
+
+  boolean isWithheld(String id) {
+    return withheld.containsKey(id);
+  }
+
+  void release(String id) {
+    Optional.ofNullable(withheld.remove(id)).ifPresent(places -> places.forEach(this::add));
+  }
+
+  // ---- due tasks
+
+  /** Returns the head of each line with a wanted requirement, if that head is due. */
+  List<Place> due(Predicate<Bytes> isWanted) {
+    return due(isWanted, 1);
+  }
+
+  /** Returns the first due places of each line with a wanted requirement. */
+  List<Place> due(Predicate<Bytes> isWanted, int limit) {
+    List<Place> due = new ArrayList<>();
+    byRequirement.forEach(
+        (requirement, heads) -> {
+          if (isWanted.test(requirement)) {
+            heads.values().forEach(head -> addDue(head, limit, due));
+          }
+        });
+    return due;
+  }
+
+  private void addDue(LineHead head, int limit, List<Place> due) {
+    Optional<Place> next = dueAfter(head, Position.FIRST);
+    for (int left = limit; next.isPresent(); left--) {
+      due.add(next.get());
+      next = left > 1 ? dueAfter(head, next.get().position()) : Optional.empty();
+    }
+  }
+
+  /** Returns the head of a line, if it is due. */
+  Optional<Place> due(Line line) {
+    return find(line).flatMap(head -> dueAfter(head, Position.FIRST));
+  }
+
+  boolean hasDue(Bytes requirement, int shard) {
+    for (LineHead head : byRequirement.getOrDefault(requirement, Map.of()).values()) {
+      if (head.line().shard() == shard && dueAfter(head, Position.FIRST).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Optional<Place> dueAfter(LineHead head, Position previous) {
+    Optional<Position> next = head.after(previous);
+    while (next.isPresent() && isWithheld(next.get().id())) {
+      withheld.get(next.get().id()).add(new Place(head.line(), next.get()));
+      head.remove(next.get());
+      next = head.after(previous);
+    }
+    long now = head.line().time(clock.stamp());
+    return next.filter(it -> it.due() <= now).map(it -> new Place(head.line(), it));
+  }
+
+  /**
+   * Offers due tasks in the order of their rank.
+   *
+   * @param take withholds the task and returns true, or returns false to skip the rest of its line
+   */
+  void serve(Predicate<Bytes> isWanted, Predicate<Place> take) {
+    PriorityQueue<Place> heads = new PriorityQueue<>(BY_RANK);
+    heads.addAll(due(isWanted));
+    while (!heads.isEmpty()) {
+      Place first = heads.remove();
+      if (take.test(first)) {
+        due(first.line()).ifPresent(heads::add);
+      }
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package dev.mesh.protocols.tasks.desk;
+
+import dev.mesh.protocols.tasks.ledger.Line;
+import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Lines;
+import java.util.EnumMap;
+import java.util.Map;
+
+/** The leader's view of all lines of its ledger. It follows the state, and reads only the heads. */
+final class Queues implements Lines.Listener {
+  private final Map<Line.Purpose, LineHeads> all = new EnumMap<>(Line.Purpose.class);
+
+  Queues(LedgerState state, LedgerClock clock) {
+    for (Line.Purpose purpose : Line.Purpose.values()) {
+      all.put(purpose, new LineHeads(state.lines(), clock));
+    }
+    state.lines().stored().forEach(line -> of(line.purpose()).addStored(line));
+    state.listen(this);
+  }
+
+  LineHeads of(Line.Purpose purpose) {
+    return all.get(purpose);
+  }
+
+  @Override
+  public void added(Place place) {
+    of(place.line().purpose()).add(place);
+  }
+
+  @Override
+  public void removed(Place place) {
+    of(place.line().purpose()).remove(place);
+  }
+
+  @Override
+  public void stored() {
+    all.values().forEach(LineHeads::trim);
+  }
+
+  void dropEmpty() {
+    all.values().forEach(LineHeads::dropEmpty);
+  }
+
+  /** Returns the number of lines, with those that have become empty since {@link #dropEmpty}. */
+  int lines() {
+    return all.values().stream().mapToInt(LineHeads::lines).sum();
+  }
+}

@@ -1,0 +1,293 @@
+package dev.mesh.protocols.tasks.ended;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.IdHash;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+
+/**
+ * The ended tasks of a ledger. Their records are appended to pages, and each page is one row. A
+ * page is closed when it reaches a certain {@link PageWeight} or when a log entry says so, but
+ * never by a checkpoint: all replicas must have the same pages, because the log names the first
+ * page to keep. A failed task has a row of its own, and leaves only its id and its weight here.
+ *
+ * <p>An index in the heap maps the id of a task to its page. Old pages are dropped as a whole, but
+ * their ids stay known for a while, so that a late caller gets "no longer kept" and not "unknown".
+ * Times are by the steady clock. Not thread-safe.
+ */
+public final class EndedTasks {
+  /** The page of an id that is not known. */
+  public static final int UNKNOWN = EndedIndex.UNKNOWN;
+
+  /**
+   * Where the pages begin and end.
+   *
+   * @param firstKept the first page whose records are kept
+   * @param firstKnown the first page whose ids are known
+   * @param droppedUpTo the last end on the pages that are no longer kept; 0 if there are none
+   * @param forgottenUpTo the last end on the pages that are no longer known; 0 if there are none
+   */
+  public record Bounds(
+      int firstKept, int firstKnown, int current, long droppedUpTo, long forgottenUpTo) {
+    public static final Bounds EMPTY = new Bounds(1, 1, 1, 0, 0);
+
+    public void writeTo(BinaryWriter out) {
+      out.i32(firstKept).i32(firstKnown).i32(current).i64(droppedUpTo).i64(forgottenUpTo);
+    }
+
+    public static Bounds readFrom(BinaryReader in) {
+      return new Bounds(in.i32(), in.i32(), in.i32(), in.i64(), in.i64());
+    }
+  }
+
+  private final BufferedRows rows;
+  private final EndedIndex index = new EndedIndex();
+  private final NavigableMap<Integer, PageInfo> closed = new TreeMap<>();
+  private OpenPage current;
+  private int firstKept;
+  private int firstKnown;
+  private long droppedUpTo;
+  private long forgottenUpTo;
+
+  /** The size of the closed pages that are kept. */
+  private long keptBytes;
+
+  /** Reads the ids and summaries of all pages. */
+  public EndedTasks(BufferedRows rows, Bounds bounds) {
+    this.rows = rows;
+    firstKept = bounds.firstKept();
+    firstKnown = bounds.firstKnown();
+    droppedUpTo = bounds.droppedUpTo();
+    forgottenUpTo = bounds.forgottenUpTo();
+    current = new OpenPage(bounds.current());
+    Key infos = Table.PAGE_INFOS.key();
+    rows.forEach(infos, (key, value) -> load((int) key.partsAfter(infos).i64(), value));
+  }
+
+  private void load(int page, Bytes row) {
+    BinaryReader in = new BinaryReader(row);
+    Bytes hashes = in.bytes();
+    PageInfo info = PageInfo.readFrom(in);
+    OpenPage.forEachId(hashes, (id, completed) -> index.put(id, page, completed, firstKnown));
+    if (page == current.number()) {
+      current = new OpenPage(page, info, hashes, rows.get(recordsKey(page)).orElseThrow());
+    } else {
+      keep(page, info);
+    }
+  }
+
+  private static Key recordsKey(int page) {
+    return Table.PAGES.key().plus(page);
+  }
+
+  private static Key infoKey(int page) {
+    return Table.PAGE_INFOS.key().plus(page);
+  }
+
+  // ---- adding
+
+  /** Sets the numbers of the first pages, before any task is added. For a migration. */
+  public void beginAt(int kept, int known) {
+    firstKept = kept;
+    firstKnown = known;
+    current = new OpenPage(known);
+  }
+
+  /** Adds an ended task to the current page, and closes the page if it is full. */
+  public void add(TaskRecord ended, String kind, long now) {
+    addToOpenPage(ended, kind, now);
+    endPageIfFull();
+  }
+
+  /** Adds an ended task, and leaves the page open whatever its weight. */
+  public void addToOpenPage(TaskRecord ended, String kind, long now) {
+    boolean completed = ended.end().orElseThrow().status() == Status.COMPLETED;
+    addId(IdHash.of(ended.id()), completed, now);
+    current.add(ended, kind);
+  }
+
+  /** Adds the id of a task whose record is lost. */
+  public void addId(IdHash id, boolean completed, long now) {
+    current.addId(id, completed, now);
+    index.put(id, current.number(), completed, firstKnown);
+  }
+
+  public void endPageIfFull() {
+    if (current.isFull()) {
+      endPage(current.number());
+    }
+  }
+
+  /** Closes a page if it is the current page and is not empty. */
+  public void endPage(int page) {
+    if (page == current.number() && !current.isEmpty()) {
+      keep(page, writeCurrent());
+      current = new OpenPage(page + 1);
+    }
+  }
+
+  private PageInfo writeCurrent() {
+    PageInfo info = current.info();
+    BinaryWriter out = new BinaryWriter(2 * current.hashes().length()).bytes(current.hashes());
+    info.writeTo(out);
+    rows.put(infoKey(current.number()), out.done());
+    if (isKept(current.number())) {
+      rows.put(recordsKey(current.number()), current.records());
+    }
+    return info;
+  }
+
+  private void keep(int page, PageInfo info) {
+    closed.put(page, isKept(page) ? info : info.withoutSummary());
+    keptBytes += isKept(page) ? info.bytes() : 0;
+  }
+
+  /** Writes the current page as far as it has grown, and returns what else a checkpoint stores. */
+  public Bounds store() {
+    if (!current.isEmpty()) {
+      writeCurrent();
+    }
+    return bounds();
+  }
+
+  // ---- reading
+
+  public Bounds bounds() {
+    return new Bounds(firstKept, firstKnown, current.number(), droppedUpTo, forgottenUpTo);
+  }
+
+  /** Returns the page of a task's latest end, or {@link #UNKNOWN}. */
+  public int pageOf(String id) {
+    int page = index.get(IdHash.of(id));
+    return page < firstKnown ? UNKNOWN : page;
+  }
+
+  /** Returns whether a task is known to have completed. */
+  public boolean hasCompleted(String id) {
+    return pageOf(id) != UNKNOWN && !index.endedWithoutCompleting(IdHash.of(id));
+  }
+
+  /** Returns whether the records of a page can still be read. */
+  public boolean isKept(int page) {
+    return page >= firstKept;
+  }
+
+  /** Returns the number of the current page. */
+  public int number() {
+    return current.number();
+  }
+
+  /** Returns a page for any thread to read. A page that was dropped has no records. */
+  public Page page(int number) {
+    if (!isKept(number)) {
+      return Page.inHeap(Bytes.EMPTY);
+    } else if (number == current.number()) {
+      return Page.inHeap(current.records());
+    }
+    Key key = recordsKey(number);
+    return rows.getBuffered(key).map(Page::inHeap).orElseGet(() -> Page.stored(rows.stored(), key));
+  }
+
+  /** Returns the record of a task that has ended without failing, if it is kept. */
+  public Optional<TaskRecord> find(String id) {
+    return page(pageOf(id)).find(id);
+  }
+
+  /** Returns the kept pages with their infos, oldest first. */
+  public SortedMap<Integer, PageInfo> keptPages() {
+    SortedMap<Integer, PageInfo> all = new TreeMap<>(closed.tailMap(firstKept));
+    if (!current.isEmpty()) {
+      all.put(current.number(), current.info());
+    }
+    return all;
+  }
+
+  /** Visits the ids of the pages that are known and no longer kept, with their completion. */
+  public void forEachDroppedId(BiConsumer<IdHash, Boolean> visitor) {
+    for (int page : closed.headMap(firstKept).keySet()) {
+      OpenPage.forEachId(new BinaryReader(rows.get(infoKey(page)).orElseThrow()).bytes(), visitor);
+    }
+  }
+
+  // ---- forgetting
+
+  /** Returns whether the current page has a task that has ended before {@code time}. */
+  public boolean currentBeganBefore(long time) {
+    return !current.isEmpty() && current.firstEnd() < time;
+  }
+
+  /** Returns the first page with a task that ended after {@code time}, or the next new page. */
+  public int firstPageAfter(long time) {
+    boolean isCurrentOld = !current.isEmpty() && current.lastEnd() <= time;
+    return closed.entrySet().stream()
+        .filter(page -> page.getValue().lastEnd() > time)
+        .findFirst()
+        .map(Map.Entry::getKey)
+        .orElse(current.number() + (isCurrentOld ? 1 : 0));
+  }
+
+  /** Returns the first page to keep if the kept pages may take at most {@code maxBytes}. */
+  public int firstPageWithin(long maxBytes) {
+    long left = keptBytes + current.records().length();
+    int first = firstKept;
+    while (left > maxBytes && first < current.number()) {
+      left -= closed.get(first).bytes();
+      first++;
+    }
+    return first;
+  }
+
+  /**
+   * Goes back from {@code page} over known pages with at most {@code maxTasks} tasks in total, and
+   * returns the earliest page reached.
+   */
+  public int pageBefore(int page, int maxTasks) {
+    int first = Math.min(page, current.number());
+    int left = maxTasks;
+    while (closed.containsKey(first - 1) && closed.get(first - 1).tasks() <= left) {
+      first--;
+      left -= closed.get(first).tasks();
+    }
+    return first;
+  }
+
+  /** Drops the records and the ids of old pages, and returns what the dropped pages held. */
+  public List<PageSummary> forget(int nextKept, int nextKnown) {
+    endPage(nextKept - 1); // close the current page if it is about to be dropped
+    List<PageSummary> dropped = new ArrayList<>();
+    closed
+        .subMap(firstKept, Math.max(firstKept, nextKept))
+        .replaceAll(
+            (page, info) -> {
+              dropped.add(info.summary());
+              keptBytes -= info.bytes();
+              droppedUpTo = Math.max(droppedUpTo, info.lastEnd());
+              rows.delete(recordsKey(page));
+              return info.withoutSummary();
+            });
+    firstKept = Math.max(firstKept, nextKept);
+    firstKnown = Math.max(firstKnown, nextKnown);
+    closed
+        .headMap(firstKnown)
+        .forEach(
+            (page, info) -> {
+              forgottenUpTo = Math.max(forgottenUpTo, info.lastEnd());
+              rows.delete(infoKey(page));
+            });
+    closed.headMap(firstKnown).clear();
+    return dropped;
+  }
+}

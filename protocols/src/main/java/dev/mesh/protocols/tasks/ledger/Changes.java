@@ -1,0 +1,102 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import java.util.Optional;
+
+/**
+ * The changes that a {@link LedgerEntry} can contain. Each method returns the outcome of the
+ * change. Times of waits are by the steady clock, see {@link Stamp}.
+ */
+public interface Changes {
+  /** Begins an entry that a leader has stamped. */
+  void begin(Stamp stamp, LedgerId ledger);
+
+  /**
+   * Begins an entry that has only a wall time: an entry of data format 4, or of a restore. Replicas
+   * migrate at different indexes, so such an entry must not change what a migration cannot know.
+   */
+  void beginUnstamped(long wallMillis);
+
+  /** Adds a task, and awards (assigns) it at once to the worker {@code winner}, if present. */
+  Verdict submit(String id, TaskContent content, Optional<WorkerId> winner);
+
+  /** Awards a waiting task, unless it sleeps or its limit is reached. */
+  Verdict award(String id, WorkerId winner);
+
+  /** Records when the handler of a task with a rate limit has started, by the wall clock. */
+  Verdict started(String id, long token, long startedAt);
+
+  /**
+   * Ends a task.
+   *
+   * @param token the fencing token of the award that led to this end; 0 for other causes
+   */
+  Verdict end(String id, long token, End end);
+
+  /** Records a failure of the handler, and lets the task wait until {@code notBefore}. */
+  Verdict retry(String id, long token, String error, long notBefore);
+
+  /**
+   * Lets a task wait again after its worker has returned it or was lost.
+   *
+   * @param lost whether the worker was lost while it ran the task
+   */
+  Verdict giveBack(String id, long token, boolean lost, String why);
+
+  /** Stores a finished step. */
+  Verdict step(String id, long token, Step step);
+
+  /**
+   * Ends the run of a handler that waits. The handler runs again when the wait is over, at {@code
+   * until} at the latest.
+   */
+  Verdict suspend(String id, long token, Wait wait, long until);
+
+  /** Stores a signal for a task. */
+  Verdict signal(String id, Step signal);
+
+  /**
+   * Opens a failed task again. It keeps its finished steps.
+   *
+   * @param record the task's record, which only entries of data format 4 carry
+   */
+  Verdict reopen(String id, Optional<TaskRecord> record);
+
+  /** Drops a failed task, unless it was retried since it had this {@link TaskRecord#order}. */
+  Verdict dropFailed(String id, long order);
+
+  /**
+   * Drops pages of ended tasks. In an entry of data format 4, their failed tasks go with them.
+   *
+   * @param firstKept the first page that is kept
+   * @param firstKnown the first page whose ids are still known
+   */
+  Verdict forget(int firstKept, int firstKnown);
+
+  /** Deletes some rows of task groups and limits that are over. */
+  Verdict sweep();
+
+  /** Ends the current page of ended tasks if it has this number. */
+  Verdict endPage(int page);
+
+  /** Pauses or resumes a kind of task. */
+  Verdict pause(String kind, boolean paused);
+
+  /** Makes all later fencing tokens higher than {@code floor}, after a restore. */
+  Verdict raiseTokens(long floor);
+
+  /** Grants a permit to the task of another ledger, unless its limit is reached. */
+  Verdict grant(String ticket);
+
+  /** Gives back the unused permit that another ledger has granted to a task. */
+  Verdict yieldPermit(String id);
+
+  /** Applies the letters of another ledger that this ledger has not seen yet. */
+  Verdict deliver(Letter.Batch letters);
+
+  /** Drops the letters that another ledger has confirmed. */
+  Verdict delivered(int ledger, long lastLetter);
+}

@@ -1,0 +1,66 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
+
+/**
+ * A queue in a ledger. The same workers can run all tasks of a line, and the tasks become due in
+ * the order of the line. So the leader only ever looks at the heads of the lines.
+ *
+ * @param requirement the binary form of a {@link Requirement}; empty for timers
+ * @param shard the shard of tasks that are placed by hash; 0 for other tasks
+ */
+public record Line(Purpose purpose, Bytes requirement, int priority, int shard, Timing timing) {
+  public static final Line DEADLINES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.WALL);
+
+  /** The tasks that must fail because of a predecessor, or give back an unused permit. */
+  public static final Line CHORES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.STEADY);
+
+  /** What the leader does with the head of a line. The order is part of the binary form. */
+  public enum Purpose {
+    /** Awards the task to a worker. */
+    WORKER,
+    /** Grants a permit to the task of another ledger. */
+    TICKET,
+    /** Nothing: the task is the first that needs a permit, and stands here to show its age. */
+    LIMIT,
+    /** Looks at the task. */
+    TIMER
+  }
+
+  /** When the tasks of a line are due. The order is part of the binary form. */
+  public enum Timing {
+    /** Since their submission. */
+    AT_ONCE,
+    /** At a later time by the steady clock, see {@link Stamp}. */
+    STEADY,
+    /** At a later time by the wall clock. */
+    WALL
+  }
+
+  public Line with(Purpose other) {
+    return new Line(other, requirement, priority, shard, timing);
+  }
+
+  public Line with(Timing other) {
+    return new Line(purpose, requirement, priority, shard, other);
+  }
+
+  /** Returns the present time by the clock of this line. */
+  public long time(Stamp now) {
+    return timing == Timing.WALL ? now.wall() : now.steady();
+  }
+
+  public Bytes toBytes() {
+    BinaryWriter out = new BinaryWriter(16 + requirement.length());
+    return out.constant(purpose).bytes(requirement).u8(priority).i32(shard).constant(timing).done();
+  }
+
+  public static Line fromBytes(Bytes bytes) {
+    BinaryReader in = new BinaryReader(bytes);
+    Purpose purpose = in.constant(Purpose.values());
+    return new Line(purpose, in.bytes(), (byte) in.u8(), in.i32(), in.constant(Timing.values()));
+  }
+}

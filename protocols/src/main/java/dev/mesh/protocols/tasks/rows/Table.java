@@ -1,0 +1,60 @@
+package dev.mesh.protocols.tasks.rows;
+
+/** The kinds of rows of a ledger, each with the further parts of its keys. */
+public enum Table {
+  /** By name: the ledger's counters. Data format 4 has used the codes below this one. */
+  COUNTERS(16),
+  /** By page: the records of ended tasks. */
+  PAGES(17),
+  /** By page: the hashes of its ids, and its summary. */
+  PAGE_INFOS(18),
+  /** By id: the tasks that workers hold. */
+  HELD(19),
+  /** By id: the open tasks that no worker holds. */
+  WAITING(20),
+  /** By id: the failed tasks. */
+  FAILED(21),
+  /** By id: the payload and the steps of a task, if they are large. */
+  DATA(22),
+  /** By line, due time, order and id: what the leader has to do next. */
+  LINES(23),
+  /** By group or none, table, kind, time of submission and id: waiting and failed tasks. */
+  BY_TIME(24),
+  /** By group, table and id: waiting and failed tasks. */
+  BY_GROUP(25),
+  /** By page and id: when a task has failed. */
+  FAILURES(26),
+  /** By kind: the counts. */
+  KINDS(27),
+  /** By name: the task groups. */
+  GROUPS(28),
+  /** By page and name: the groups that end with that page. */
+  GROUP_ENDS(29),
+  /** By task and dependent task: who must be told of an end. */
+  WATCHERS(30),
+  /** By task: an end that not all watchers have been told of. */
+  NEWS(31),
+  /** By id: imported tasks that do not watch their predecessors yet. */
+  UNLINKED(32),
+  /** By key: the permits of a limit. */
+  LIMITS(33),
+  /** By key, line, due time, order and id: the tasks that need a permit. */
+  LIMITED(34),
+  /** By time and key: when a limit has no permit in use any more. */
+  LIMIT_ENDS(35),
+  /** By id: the requests of other ledgers for permits. */
+  TICKETS(36),
+  /** By ledger and number: the letters that another ledger has not confirmed. */
+  OUTBOX(37);
+
+  private final byte code;
+
+  Table(int code) {
+    this.code = (byte) code;
+  }
+
+  /** Returns the beginning of all keys of this table. */
+  public Key key() {
+    return Key.wrap(new byte[] {code});
+  }
+}

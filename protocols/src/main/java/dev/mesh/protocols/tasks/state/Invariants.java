@@ -1,0 +1,179 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.tasks.ended.PageInfo;
+import dev.mesh.protocols.tasks.ended.PageSummary;
+import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Line;
+import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** What holds in a {@link LedgerState} after every entry. The check reads the whole ledger. */
+final class Invariants {
+  private final LedgerState state;
+  private final List<TaskRow> tasks = new ArrayList<>();
+
+  Invariants(LedgerState state) {
+    this.state = state;
+    state.forEachTask(tasks::add);
+  }
+
+  void check() {
+    checkEqual(
+        "tasks with different ids",
+        tasks.stream().map(TaskRow::id).distinct().count(),
+        (long) tasks.size());
+    checkTokens();
+    checkCounts();
+    checkGroups();
+    checkLines();
+    checkLimits();
+    tasks.forEach(this::checkWatches);
+  }
+
+  /** No two tasks have the same fencing token, and none has a token of the future. */
+  private void checkTokens() {
+    List<Long> tokens =
+        state.heldTasks().stream().map(it -> it.award().orElseThrow().token()).toList();
+    checkEqual("held tasks with different tokens", Set.copyOf(tokens).size(), tokens.size());
+    require(tokens.stream().allMatch(it -> it <= state.token), () -> "a token is not issued yet");
+  }
+
+  /** The kept counts are those of the tasks and the pages. */
+  private void checkCounts() {
+    Map<String, Counts> found = new TreeMap<>();
+    tasks.forEach(
+        it -> found.merge(it.kind(), KindTable.plus(Counts.NONE, it.record(), 1), Counts::plus));
+    for (PageInfo page : state.ended.keptPages().values()) {
+      for (PageSummary.Tally it : page.summary().tallies()) {
+        found.merge(it.kind(), Counts.NONE.plus(Counter.of(it.end()), it.tasks()), Counts::plus);
+      }
+    }
+    checkEqual("kinds", state.kinds.all().keySet(), found.keySet());
+    found.forEach(
+        (kind, counts) ->
+            EnumSet.range(Counter.WAITING, Counter.FAILED_BYTES)
+                .forEach(
+                    it ->
+                        checkEqual(
+                            it + " of " + kind, state.kinds.of(kind).get(it), counts.get(it))));
+    checkEqual(
+        "failed tasks that will be dropped",
+        state.failures.oldest(Integer.MAX_VALUE).stream()
+            .map(Failures.Failure::id)
+            .collect(Collectors.toSet()),
+        tasks.stream()
+            .filter(it -> it.record().hasFailed())
+            .map(TaskRow::id)
+            .collect(Collectors.toSet()));
+  }
+
+  /** A group counts its open tasks. */
+  private void checkGroups() {
+    Map<String, Integer> open = new TreeMap<>();
+    for (TaskRow task : tasks) {
+      task.spec()
+          .group()
+          .filter(any -> task.record().isOpen())
+          .ifPresent(name -> open.merge(name, 1, Integer::sum));
+    }
+    Map<String, Integer> counted = new TreeMap<>();
+    state.groups.forEach((name, group) -> counted.put(name, group.open()));
+    counted.values().removeIf(count -> count == 0);
+    checkEqual("open tasks of groups", counted, open);
+  }
+
+  /** The lines have the places of the tasks and of the limits, and no others. */
+  private void checkLines() {
+    Set<Place> expected = new HashSet<>();
+    tasks.forEach(task -> expected.addAll(task.places()));
+    limitKeys().values().forEach(key -> expected.addAll(key.shown()));
+    Set<Place> found = new HashSet<>();
+    state.tasks.inHeap().forEach(task -> found.addAll(task.places()));
+    for (Line line : state.lines.stored()) {
+      state
+          .lines
+          .read(line, Position.FIRST, Integer.MAX_VALUE)
+          .forEach(it -> found.add(new Place(line, it)));
+    }
+    checkEqual("places", found, expected);
+  }
+
+  /** A limit counts the tasks and tickets that hold a permit, and those that need one. */
+  private void checkLimits() {
+    Map<String, Long> holders = new TreeMap<>();
+    Map<String, Long> queued = new TreeMap<>();
+    for (TaskRow task : tasks) {
+      Optional<Limit> limit = task.spec().limit().filter(state.limits::isCountedHere);
+      if (limit.isPresent() && (task.permit().isHeld() || task.turn().isPresent())) {
+        (task.permit().isHeld() ? holders : queued).merge(limit.get().key(), 1L, Long::sum);
+      }
+    }
+    state.rows.forEach(
+        Table.TICKETS.key(),
+        (key, value) -> {
+          Limits.Ticket it = Limits.Ticket.fromBytes(value);
+          (it.isGranted() ? holders : queued).merge(it.limit().key(), 1L, Long::sum);
+        });
+    limitKeys()
+        .forEach(
+            (name, key) -> {
+              checkEqual(
+                  "holders of " + name, (long) key.holders(), holders.getOrDefault(name, 0L));
+              checkEqual("tasks that need " + name, key.tasks(), queued.getOrDefault(name, 0L));
+              holders.remove(name);
+              queued.remove(name);
+            });
+    require(holders.isEmpty() && queued.isEmpty(), () -> "no rows for " + holders + ", " + queued);
+  }
+
+  private Map<String, LimitKey> limitKeys() {
+    Key table = Table.LIMITS.key();
+    return state.rows.first(table, Integer.MAX_VALUE).stream()
+        .map(row -> row.key().endingAfter(table, 0))
+        .collect(Collectors.toMap(name -> name, name -> new LimitKey(state.rows, name)));
+  }
+
+  /** A task that waits for another task of this ledger will be told of its end. */
+  private void checkWatches(TaskRow task) {
+    boolean isLinked = state.rows.get(Dependencies.unlinkedKey(task.id())).isEmpty();
+    if (task.record().isOpen() && task.waits().failed().isEmpty() && isLinked) {
+      for (String other : task.waits().tasks()) {
+        boolean watches =
+            state.rows.get(Dependencies.watchers(other).endingIn(task.id())).isPresent();
+        boolean willEnd =
+            state.dependencies.isTelling(other)
+                || state
+                    .findBrief(other)
+                    .filter(it -> it.record().isOpen() && it.isWatched())
+                    .isPresent();
+        require(
+            !state.entry.ledger.keeps(other) || (watches && willEnd),
+            () -> task.id() + " waits for ever for " + other);
+      }
+    }
+  }
+
+  private static <T> void checkEqual(String what, T kept, T found) {
+    require(kept.equals(found), () -> "%s: %s, but should be %s".formatted(what, kept, found));
+  }
+
+  private static void require(boolean holds, Supplier<String> otherwise) {
+    if (!holds) {
+      throw new IllegalStateException(otherwise.get());
+    }
+  }
+}

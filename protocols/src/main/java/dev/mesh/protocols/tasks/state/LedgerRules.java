@@ -1,0 +1,402 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ended.PageSummary;
+import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskGroup;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Note;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Tries;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.TaskRow.Permit;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
+
+/**
+ * What each change does to a {@link LedgerState}.
+ *
+ * <table>
+ *   <caption>The states of a task</caption>
+ *   <tr><th>from</th><th>change</th><th>to</th></tr>
+ *   <tr><td>unknown</td><td>{@link #submit}</td><td>waiting, or held at once</td></tr>
+ *   <tr><td>waiting</td><td>{@link #award}</td><td>held</td></tr>
+ *   <tr><td>held</td><td>{@link #retry}, {@link #giveBack}, {@link #suspend}</td><td>waiting</td></tr>
+ *   <tr><td>waiting, held</td><td>{@link #end}</td><td>failed, or ended on a page</td></tr>
+ *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
+ *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
+ *   <tr><td>ended on a page</td><td>{@link #forget}</td><td>known by its id, later unknown</td></tr>
+ * </table>
+ *
+ * <p>The guarantees for tasks are enforced here:
+ *
+ * <ul>
+ *   <li>{@link #submit}: one task for each id, and no task before its predecessors;
+ *   <li>{@link #award}: every award has a higher fencing token than all earlier ones, and no task
+ *       starts before its wait is over or beyond its limit;
+ *   <li>{@link #end}: a task ends at most once, and only with the result of its latest award.
+ * </ul>
+ */
+final class LedgerRules implements Changes {
+  /** The most task groups, and the most limits, that one {@link #sweep} deletes. */
+  private static final int SWEEP_LOT = 1_000;
+
+  private final LedgerState state;
+  private final CurrentEntry entry;
+
+  LedgerRules(LedgerState state) {
+    this.state = state;
+    this.entry = state.entry;
+  }
+
+  @Override
+  public void begin(Stamp stamp, LedgerId ledger) {
+    entry.stamp = new Stamp(stamp.wall(), Math.max(stamp.steady(), entry.steady()));
+    entry.ledger = ledger;
+    entry.isStamped = true;
+    state.dependencies.goOn();
+    deliverToSelf();
+  }
+
+  @Override
+  public void beginUnstamped(long wallMillis) {
+    entry.stamp = entry.stamp.advancedTo(wallMillis);
+    entry.isStamped = false;
+  }
+
+  void endEntry() {
+    deliverToSelf();
+    state.limits.endEntry();
+  }
+
+  // ---- a task's way
+
+  @Override
+  public Verdict submit(String id, TaskContent content, Optional<WorkerId> winner) {
+    Optional<TaskRecord> known = state.findBrief(id).map(TaskRow::record);
+    if (known.filter(TaskRecord::isOpen).isPresent()) {
+      return known.get().content().digest() == content.digest() ? Verdict.EXISTS : Verdict.CONFLICT;
+    }
+    int page = state.ended.pageOf(id);
+    if (known.isPresent() || page != EndedTasks.UNKNOWN) {
+      return known.isPresent() || state.ended.isKept(page) ? Verdict.ENDED : Verdict.FORGOTTEN;
+    }
+    TaskRecord taken =
+        new TaskRecord(
+            id,
+            content,
+            state.order,
+            entry.wall(),
+            Optional.empty(),
+            Tries.NONE,
+            Steps.NONE,
+            Optional.empty());
+    TaskRow task = TaskRow.of(taken, entry.steady());
+    List<String> predecessors = task.spec().after().tasks();
+    for (String other : predecessors) {
+      if (entry.ledger.keeps(other) && !state.isKnown(other)) {
+        return Verdict.NO_PREDECESSOR;
+      }
+    }
+    state.order++;
+    state.dependencies.opened(id);
+    task = winner.isPresent() ? awarded(task, winner.get()) : task;
+    state.add(state.dependencies.await(task, predecessors));
+    state.groups.update(task, 0, group -> group.plusOpen(1));
+    return Verdict.DONE;
+  }
+
+  private Optional<TaskRow> open(String id) {
+    return state.find(id).filter(task -> task.record().isOpen());
+  }
+
+  private TaskRow awarded(TaskRow task, WorkerId winner) {
+    return task.with(task.record().awarded(winner, ++state.token, entry.wall()));
+  }
+
+  @Override
+  public Verdict award(String id, WorkerId winner) {
+    TaskRow task = open(id).orElse(null);
+    if (task == null
+        || (entry.isStamped && (task.record().isHeld() || task.isBlocked(entry.steady())))) {
+      return Verdict.STALE;
+    } else if (entry.isStamped && !state.limits.mayAward(task)) {
+      return Verdict.TOO_MANY;
+    }
+    state.replace(task, awarded(task, winner));
+    if (winner.isOutside()) {
+      started(id, state.token, entry.wall()); // a claimed task starts at once
+    }
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict started(String id, long token, long startedAt) {
+    Optional<TaskRow> task =
+        state.heldTask(id).filter(it -> it.record().accepts(token) && it.awaitsStart());
+    return change(task, it -> state.limits.release(it, OptionalLong.of(startedAt)));
+  }
+
+  @Override
+  public Verdict end(String id, long token, End end) {
+    TaskRow task = open(id).filter(it -> token == 0 || it.record().accepts(token)).orElse(null);
+    if (task == null) {
+      return Verdict.STALE;
+    }
+    Status how = end.status();
+    int page = state.ended.number();
+    TaskRecord record = task.record().ended(end);
+    // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
+    record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
+    TaskRow ended = task.moved(record, entry.steady(), page);
+    if (how == Status.FAILED) {
+      state.replace(task, ended);
+      state.failures.add(ended);
+    } else {
+      state.moveToPage(task, ended);
+    }
+    state.groups.update(
+        task, how == Status.FAILED ? 1 : 0, it -> it.plusOpen(-1).plusEnded(how, 1).endingOn(page));
+    state.ended.add(record, task.kind(), entry.steady());
+    state.dependencies.ended(task, how);
+    countEnd(task, how, token != 0);
+    return Verdict.DONE;
+  }
+
+  private void countEnd(TaskRow task, Status how, boolean byAttempt) {
+    if (how == Status.COMPLETED) {
+      countTotal(task, Counter.COMPLETED_TOTAL);
+    } else if (how == Status.FAILED) {
+      countTotal(task, Counter.FAILED_TOTAL);
+      if (byAttempt) {
+        countFailedAttempt(task);
+      }
+    }
+  }
+
+  private void countFailedAttempt(TaskRow task) {
+    boolean isOutside = task.record().award().orElseThrow().worker().isOutside();
+    countTotal(task, isOutside ? Counter.OUTSIDE_FAILURES_TOTAL : Counter.PEER_FAILURES_TOTAL);
+  }
+
+  private void countTotal(TaskRow task, Counter counter) {
+    if (entry.isStamped) {
+      state.kinds.add(task.kind(), counter, 1);
+    }
+  }
+
+  @Override
+  public Verdict retry(String id, long token, String error, long notBefore) {
+    Optional<TaskRow> task = accepting(id, token);
+    task.ifPresent(this::countFailedAttempt);
+    return change(task, it -> waiting(it, Award.State.FAILED, 0, notBefore, error));
+  }
+
+  @Override
+  public Verdict giveBack(String id, long token, boolean lost, String why) {
+    Optional<TaskRow> task = state.heldTask(id).filter(it -> it.record().accepts(token));
+    return change(task, it -> waiting(it, Award.State.RETURNED, lost ? 1 : 0, 0, why));
+  }
+
+  private TaskRow waiting(TaskRow task, Award.State how, int losses, long notBefore, String why) {
+    Award last = task.record().award().orElseThrow();
+    Note note = new Note(entry.wall(), last.worker().peer(), last.attempt(), why);
+    int failures = how == Award.State.FAILED ? 1 : 0;
+    Tries tries = task.record().tries().with(failures, losses, notBefore, note);
+    return task.with(task.record().waiting(how, tries));
+  }
+
+  @Override
+  public Verdict step(String id, long token, Step step) {
+    return change(accepting(id, token), task -> task.with(task.record().stepped(step)));
+  }
+
+  @Override
+  public Verdict suspend(String id, long token, Wait wait, long until) {
+    return change(
+        accepting(id, token),
+        task ->
+            state.dependencies.await(
+                task.with(task.record().suspended(wait, until)), wait.task().stream().toList()));
+  }
+
+  /** Returns a task if it is open and still accepts a fencing token. */
+  private Optional<TaskRow> accepting(String id, long token) {
+    return state.find(id).filter(task -> task.record().accepts(token));
+  }
+
+  private Verdict change(Optional<TaskRow> task, UnaryOperator<TaskRow> next) {
+    task.ifPresent(it -> state.replace(it, next.apply(it)));
+    return task.isPresent() ? Verdict.DONE : Verdict.STALE;
+  }
+
+  @Override
+  public Verdict signal(String id, Step signal) {
+    TaskRow task = open(id).orElse(null);
+    if (task == null) {
+      return Verdict.STALE;
+    }
+    Steps steps = task.record().steps();
+    Optional<Step> known = steps.find(signal.name());
+    if (known.isPresent()) {
+      return known.get().result().equals(signal.result()) ? Verdict.EXISTS : Verdict.CONFLICT;
+    } else if (!steps.hasRoomFor(signal)) {
+      return Verdict.TOO_MANY;
+    }
+    boolean isAwaited = steps.awaits().filter(it -> it.step().equals(signal.name())).isPresent();
+    TaskRow next = task.with(task.record().stepped(signal));
+    state.replace(task, isAwaited ? next.with(next.waits().overAt(entry.steady())) : next);
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict reopen(String id, Optional<TaskRecord> record) {
+    Optional<TaskRow> failed = state.find(id);
+    if (failed.filter(it -> it.record().isOpen()).isPresent()) {
+      return Verdict.EXISTS;
+    }
+    boolean mayHaveFailed =
+        state.ended.pageOf(id) != EndedTasks.UNKNOWN && !state.ended.hasCompleted(id);
+    Optional<TaskRow> source =
+        failed.or(() -> record.filter(any -> mayHaveFailed).map(it -> TaskRow.of(it, 0)));
+    if (source.isEmpty()) {
+      return Verdict.STALE;
+    }
+    TaskRecord again = record.orElse(source.get().record()).reopened(state.order++, entry.wall());
+    TaskRow task = source.get().moved(again, entry.steady(), 0);
+    task = state.dependencies.await(task, task.waits().tasks());
+    state.dependencies.opened(id);
+    if (failed.isPresent()) {
+      state.failures.remove(failed.get());
+      state.replace(failed.get(), task);
+    } else {
+      state.add(task);
+    }
+    state.groups.update(
+        task,
+        failed.isPresent() ? -1 : 0,
+        it -> it.plusOpen(1).plusEnded(Status.FAILED, it.equals(TaskGroup.EMPTY) ? 0 : -1));
+    return Verdict.DONE;
+  }
+
+  // ---- retention
+
+  @Override
+  public Verdict dropFailed(String id, long order) {
+    Optional<TaskRow> task =
+        state.find(id).filter(it -> it.record().hasFailed() && it.record().order() == order);
+    task.ifPresent(state::removeFailed);
+    task.ifPresent(state.failures::dropped);
+    return task.isPresent() ? Verdict.DONE : Verdict.STALE;
+  }
+
+  @Override
+  public Verdict forget(int firstKept, int firstKnown) {
+    for (PageSummary page : state.ended.forget(firstKept, firstKnown)) {
+      page.tallies().forEach(it -> state.kinds.add(it.kind(), Counter.of(it.end()), -it.tasks()));
+    }
+    for (boolean goesOn = !entry.isStamped; goesOn; ) {
+      List<Failures.Failure> old =
+          state.failures.oldest(SWEEP_LOT).stream().filter(it -> it.page() < firstKept).toList();
+      old.forEach(it -> dropFailed(it.id(), it.order()));
+      goesOn = old.size() == SWEEP_LOT;
+    }
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict sweep() {
+    state.groups.sweep(SWEEP_LOT);
+    state.limits.sweep(SWEEP_LOT);
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict endPage(int page) {
+    state.ended.endPage(page);
+    return Verdict.DONE;
+  }
+
+  // ---- the whole ledger
+
+  @Override
+  public Verdict pause(String kind, boolean on) {
+    if (!on) {
+      state.paused.remove(kind);
+    } else if (state.paused.size() >= LedgerState.MAX_PAUSED && !state.isPaused(kind)) {
+      return Verdict.TOO_MANY;
+    } else {
+      state.paused.add(kind);
+    }
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict raiseTokens(long floor) {
+    state.token = Math.max(state.token, floor);
+    return Verdict.DONE;
+  }
+
+  // ---- other ledgers
+
+  @Override
+  public Verdict grant(String ticket) {
+    return state.limits.grant(ticket);
+  }
+
+  @Override
+  public Verdict yieldPermit(String id) {
+    return change(
+        open(id).filter(it -> it.permit().isHeld() && !it.record().isHeld()),
+        it ->
+            state.limits.release(it, OptionalLong.empty()).with(it.waits().overAt(entry.steady())));
+  }
+
+  @Override
+  public Verdict deliver(Letter.Batch letters) {
+    state.mail.receive(letters, letter -> receive(letters.from(), letter));
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict delivered(int ledger, long lastLetter) {
+    state.mail.confirm(ledger, lastLetter);
+    return Verdict.DONE;
+  }
+
+  private void deliverToSelf() {
+    state.mail.drain(letter -> receive(entry.ledger.number(), letter));
+  }
+
+  private void receive(int from, Letter letter) {
+    if (letter instanceof Letter.Watch it) {
+      state.dependencies.receive(it);
+    } else if (letter instanceof Letter.Unwatch it) {
+      state.dependencies.receive(it);
+    } else if (letter instanceof Letter.Ended it) {
+      state.dependencies.receive(it);
+    } else if (letter instanceof Letter.Ask it) {
+      state.limits.receive(from, it);
+    } else if (letter instanceof Letter.Release it) {
+      state.limits.receive(from, it);
+    } else if (letter instanceof Letter.Grant it) {
+      // Without such a task, the request was withdrawn, and that letter takes the permit back.
+      change(
+          open(it.task()).filter(task -> task.permit().ticket() == it.ticket()),
+          task -> task.with(new Permit(it.ticket(), true, entry.steady())));
+    }
+  }
+}

@@ -1,0 +1,285 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.TaskGroup;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Rows;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * The replicated state of a ledger. Nearly all of it is in {@link BufferedRows}; no answer and no
+ * verdict depends on what a replica happens to have in its heap. Not thread-safe.
+ *
+ * <p>Where to find each rule:
+ *
+ * <ul>
+ *   <li>the states of a task, and what each change does: {@link LedgerRules};
+ *   <li>when a waiting task is due: {@link TaskRow#turn};
+ *   <li>waiting for other tasks: {@link Dependencies}; for permits: {@link Limits};
+ *   <li>what is in the heap: {@link TaskTable};
+ *   <li>lists: {@link TaskLists};
+ *   <li>what always holds: {@link Invariants}.
+ * </ul>
+ */
+public final class LedgerState {
+  /** The maximum number of paused kinds. */
+  public static final int MAX_PAUSED = 100;
+
+  private static final Key COUNTERS = Table.COUNTERS.key();
+
+  // A checkpoint is due at any of these sizes. They bound the heap, and the time that it takes.
+  private static final int MAX_UNSTORED_TASKS = 10_000;
+  private static final int MAX_UNSTORED_ROWS = 50_000;
+  private static final long MAX_UNSTORED_BYTES = 16 << 20;
+
+  final CurrentEntry entry = new CurrentEntry();
+  final SortedSet<String> paused = new TreeSet<>();
+  final BufferedRows rows;
+  final Lines lines;
+  final TaskTable tasks;
+  final EndedTasks ended;
+  final KindTable kinds;
+  final TaskGroups groups;
+  final Failures failures;
+  final Mail mail;
+  final Limits limits;
+  final Dependencies dependencies;
+  private final LedgerRules rules;
+
+  /** The number of tasks that the ledger has accepted. */
+  long order;
+
+  /** The latest fencing token. */
+  long token;
+
+  /** Opens the state of a checkpoint. Reads the held tasks, the counts and the ids on the pages. */
+  public LedgerState(Rows stored) {
+    rows = new BufferedRows(stored);
+    ended =
+        new EndedTasks(rows, rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY));
+    lines = new Lines(rows);
+    tasks = new TaskTable(rows, lines);
+    kinds = new KindTable(rows);
+    groups = new TaskGroups(rows, ended);
+    failures = new Failures(rows);
+    mail = new Mail(rows, entry);
+    limits = new Limits(rows, entry, lines, mail);
+    dependencies = new Dependencies(this);
+    rules = new LedgerRules(this);
+  }
+
+  /** Applies an entry of the log. Read the returned verdicts with {@link LedgerEntry#verdict}. */
+  public Bytes apply(Bytes logEntry) {
+    Bytes verdicts = LedgerEntry.apply(logEntry, rules);
+    rules.endEntry();
+    return verdicts;
+  }
+
+  // ---- changing a task
+
+  void add(TaskRow task) {
+    tasks.add(completed(Optional.empty(), task));
+    kinds.add(task.kind(), KindTable.plus(Counts.NONE, task.record(), 1));
+  }
+
+  void replace(TaskRow before, TaskRow after) {
+    tasks.replace(before, completed(Optional.of(before), after));
+    count(before, after);
+  }
+
+  /** Removes a task that has ended, and whose record goes to a page. */
+  void moveToPage(TaskRow before, TaskRow after) {
+    limits.update(Optional.of(before), after);
+    tasks.remove(before);
+    dependencies.forget(before);
+    count(before, after);
+  }
+
+  /** Removes a failed task for good. */
+  void removeFailed(TaskRow failed) {
+    tasks.remove(failed);
+    dependencies.forget(failed);
+    failures.remove(failed);
+    groups.update(failed, -1, group -> group);
+    kinds.add(failed.kind(), KindTable.plus(Counts.NONE, failed.record(), -1));
+  }
+
+  private TaskRow completed(Optional<TaskRow> before, TaskRow after) {
+    return limits.update(before, entry.isStamped ? after : dependencies.fromRecord(after));
+  }
+
+  private void count(TaskRow before, TaskRow after) {
+    Counts without = KindTable.plus(Counts.NONE, before.record(), -1);
+    kinds.add(before.kind(), KindTable.plus(without, after.record(), 1));
+  }
+
+  // ---- reading
+
+  /** Returns whether a task with this id is open, or has ended and is not forgotten. */
+  public boolean isKnown(String id) {
+    return ended.pageOf(id) != EndedTasks.UNKNOWN || tasks.findBrief(id).isPresent();
+  }
+
+  /** Returns an open or a failed task. */
+  public Optional<TaskRow> find(String id) {
+    return tasks.find(id);
+  }
+
+  /** Returns an open or a failed task, perhaps without its payload and its steps. */
+  public Optional<TaskRow> findBrief(String id) {
+    return tasks.findBrief(id);
+  }
+
+  public Optional<TaskRecord> openTask(String id) {
+    return tasks.find(id).map(TaskRow::record).filter(TaskRecord::isOpen);
+  }
+
+  /** Returns a task if a worker holds it. Reads no row. */
+  public Optional<TaskRow> heldTask(String id) {
+    return tasks.findInHeap(id).filter(it -> it.record().isHeld());
+  }
+
+  /** Returns the tasks that workers hold, in no particular order. */
+  public List<TaskRecord> heldTasks() {
+    return tasks.inHeap().map(TaskRow::record).filter(TaskRecord::isHeld).toList();
+  }
+
+  /** Returns the approximate heap size of the tasks that workers hold. */
+  public long heldBytes() {
+    return tasks.heldBytes();
+  }
+
+  /** Visits all open and failed tasks. This reads the whole ledger: no peer does it at work. */
+  public void forEachTask(Consumer<TaskRow> visitor) {
+    tasks.forEach(id -> true, visitor);
+  }
+
+  /** Returns whether no limit keeps a waiting task from starting at this steady time. */
+  public boolean hasPermitFor(TaskRow task, long now) {
+    return limits.hasPermitFor(task, now);
+  }
+
+  /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
+  public Optional<TaskGroup> group(String name) {
+    return groups.get(name);
+  }
+
+  /** Returns the paused kinds, in alphabetical order. */
+  public List<String> paused() {
+    return List.copyOf(paused);
+  }
+
+  public boolean isPaused(String kind) {
+    return paused.contains(kind);
+  }
+
+  public EndedTasks ended() {
+    return ended;
+  }
+
+  public KindTable kinds() {
+    return kinds;
+  }
+
+  public Failures failures() {
+    return failures;
+  }
+
+  public Mail mail() {
+    return mail;
+  }
+
+  public Lines lines() {
+    return lines;
+  }
+
+  /** Returns the time of the latest entry. */
+  public Stamp stamp() {
+    return entry.stamp;
+  }
+
+  /** Returns whether the state has work for further entries, even for empty ones. */
+  public boolean hasWorkLeft() {
+    return dependencies.hasWorkLeft();
+  }
+
+  /** Returns whether {@link Changes#sweep} would delete something at this steady time. */
+  public boolean needsSweep(long now) {
+    return !groups.over(1).isEmpty() || !limits.over(now, 1).isEmpty();
+  }
+
+  /** Sets the listener to the lines, and tells it the places of the tasks in the heap. */
+  public void listen(Lines.Listener listener) {
+    lines.setListener(Optional.of(listener));
+    tasks.inHeap().forEach(task -> task.places().forEach(listener::added));
+  }
+
+  public void stopListening() {
+    lines.setListener(Optional.empty());
+  }
+
+  /** Reads the whole ledger, and throws {@link IllegalStateException} if its parts disagree. */
+  public void checkInvariants() {
+    new Invariants(this).check();
+  }
+
+  // ---- checkpoints
+
+  /** Returns how full the heap is with changes; a checkpoint is due at 1. */
+  public double checkpointUrgency() {
+    double bytes = (double) (tasks.unstoredBytes() + rows.pendingBytes()) / MAX_UNSTORED_BYTES;
+    double changedRows = (double) rows.pendingRows() / MAX_UNSTORED_ROWS;
+    return Math.max(
+        (double) tasks.unstoredTasks() / MAX_UNSTORED_TASKS, Math.max(bytes, changedRows));
+  }
+
+  /**
+   * Hands over the changes that bring a replica's disk up to this state. They must be written
+   * atomically; call {@link #checkpointWritten} when they can be read.
+   *
+   * @param changes receives each key with its value, or with no value if the row is to be deleted
+   */
+  public void checkpoint(BiConsumer<Key, Optional<Bytes>> changes) {
+    tasks.store();
+    kinds.store();
+    mail.store();
+    limits.store();
+    BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);
+    out.i64(entry.wall()).i64(entry.steady()).u8(entry.ledger.number()).u8(entry.ledger.count());
+    ended.store().writeTo(out.texts(paused));
+    rows.put(COUNTERS, out.done());
+    rows.checkpoint(changes);
+    lines.announceStored();
+  }
+
+  private EndedTasks.Bounds read(Bytes counters) {
+    BinaryReader in = new BinaryReader(counters);
+    order = in.i64();
+    token = in.i64();
+    entry.stamp = new Stamp(in.i64(), in.i64());
+    entry.ledger = new LedgerId(in.u8(), in.u8());
+    paused.addAll(in.texts());
+    return EndedTasks.Bounds.readFrom(in);
+  }
+
+  /** Frees the heap of all checkpoints so far, because the stored rows have their changes. */
+  public void checkpointWritten() {
+    rows.written();
+  }
+}

@@ -1,0 +1,67 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Answer.Reason;
+import dev.mesh.protocols.tasks.Answer.TaskView;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ended.Page;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * An answer that may need pages of ended tasks.
+ *
+ * @param answer makes the answer; any one thread may call it
+ * @param readsDisk whether the call belongs on a thread that may block
+ */
+public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
+  public static Lookup of(Answer answer) {
+    return new Lookup(() -> answer, false);
+  }
+
+  /** Answers a call with the present state of a task. */
+  public static Lookup find(
+      LedgerState state, Call call, String id, Function<TaskRow, TaskView> viewOfOpen) {
+    Optional<TaskRow> row = state.find(id);
+    if (row.isPresent()) {
+      TaskRecord task = row.get().record();
+      return of(task.isOpen() ? found(call, viewOfOpen.apply(row.get())) : ended(call, task));
+    }
+    int number = state.ended().pageOf(id);
+    if (number == EndedTasks.UNKNOWN) {
+      return of(
+          new Answer.Refused(call.number(), Reason.NOT_FOUND, "there is no task '" + id + "'"));
+    }
+    Page page = state.ended().page(number);
+    return new Lookup(
+        () -> page.find(id).map(task -> ended(call, task)).orElseGet(() -> gone(call, id)),
+        !page.isInHeap());
+  }
+
+  /** Returns the answer with a task that the ledger had before the call. */
+  public static Answer found(Call call, TaskView task) {
+    return new Answer.Found(
+        call.number(), call instanceof Call.Get ? task : task.withoutPayload(), true);
+  }
+
+  private static Answer ended(Call call, TaskRecord task) {
+    if (call instanceof Call.Submit submit && !task.content().mayBeRepeatedBy(submit.content())) {
+      return conflict(submit);
+    }
+    return found(call, TaskView.of(task));
+  }
+
+  /** Returns the refusal of a task whose id is in use. */
+  public static Answer conflict(Call.Submit call) {
+    String message = "another task already has the id '" + call.id() + "'; choose another id";
+    return new Answer.Refused(call.number(), Reason.CONFLICT, message);
+  }
+
+  private static Answer gone(Call call, String id) {
+    String message = "task '" + id + "' has ended and is no longer kept (mesh.tasks.retention)";
+    return new Answer.Refused(call.number(), Reason.GONE, message);
+  }
+}

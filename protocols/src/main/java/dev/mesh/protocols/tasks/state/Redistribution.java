@@ -1,0 +1,155 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.TaskGroup;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.state.TaskRow.Waits;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+
+/**
+ * Fills one of several new ledgers with its share of the tasks of other ledgers. Everything between
+ * ledgers (watches, tickets, letters) is made again from the tasks, so the old ledgers need not be
+ * from the same instant. Held tasks wait again, because their workers belong to the old mesh.
+ */
+public final class Redistribution {
+  private record OldPage(LedgerState ledger, int number, long lastEnd) {}
+
+  private final List<LedgerState> sources;
+  private final LedgerState state;
+  private final LedgerId ledger;
+  private final LedgerImport target;
+
+  /**
+   * @param state the state of a new ledger, which must be empty
+   * @param checkpoint stores that state, and returns when it is written
+   */
+  public Redistribution(
+      List<LedgerState> sources, LedgerState state, LedgerId ledger, Runnable checkpoint) {
+    this.sources = sources;
+    this.state = state;
+    this.ledger = ledger;
+    this.target = new LedgerImport(state, checkpoint);
+  }
+
+  /** Copies the tasks. All new fencing tokens are higher than the old ones and {@code floor}. */
+  public void run(long floor) {
+    target.begin(
+        greatest(it -> it.order),
+        Math.max(floor, greatest(it -> it.token)),
+        greatest(it -> it.stamp().wall()),
+        sources.stream().flatMap(it -> it.paused.stream()).toList());
+    state.entry.ledger = ledger;
+    state.entry.isStamped = true;
+    copyDroppedIds();
+    copyPages();
+    sources.forEach(this::copyTasks);
+    sources.forEach(this::copyGroups);
+    target.store();
+  }
+
+  private long greatest(ToLongFunction<LedgerState> value) {
+    return sources.stream().mapToLong(value).max().orElse(0);
+  }
+
+  /** Copies the ids of dropped tasks. Only their hashes are left, so every ledger gets them all. */
+  private void copyDroppedIds() {
+    EndedTasks ended = state.ended;
+    for (LedgerState source : sources) {
+      long droppedAt = source.ended.bounds().droppedUpTo() + source.stamp().offset();
+      source.ended.forEachDroppedId(
+          (id, completed) -> {
+            ended.addId(id, completed, droppedAt);
+            ended.endPageIfFull();
+          });
+    }
+    ended.endPage(ended.number());
+    ended.forget(ended.number(), ended.bounds().firstKnown());
+  }
+
+  private void copyPages() {
+    List<OldPage> pages = new ArrayList<>();
+    for (LedgerState source : sources) {
+      long offset = source.stamp().offset();
+      source
+          .ended
+          .keptPages()
+          .forEach((n, it) -> pages.add(new OldPage(source, n, it.lastEnd() + offset)));
+    }
+    pages.sort(Comparator.comparingLong(OldPage::lastEnd));
+    for (OldPage page : pages) {
+      for (TaskRecord task : page.ledger().ended.page(page.number()).tasks()) {
+        if (ledger.keeps(task.id())) {
+          target.addEnded(task, page.lastEnd());
+          state.ended.endPageIfFull();
+        }
+        countEnded(task);
+      }
+      target.storeIfDue();
+    }
+  }
+
+  private void copyTasks(LedgerState source) {
+    long offset = source.stamp().offset();
+    // The first ledger counts the failed tasks of all groups, see countEnded.
+    source.tasks.forEach(
+        id -> ledger.keeps(id) || ledger.number() == 0,
+        task -> {
+          if (ledger.keeps(task.id())) {
+            copy(task, offset);
+          }
+          if (task.record().hasFailed()) {
+            countEnded(task.record());
+          }
+          target.storeIfDue();
+        });
+  }
+
+  private void copy(TaskRow old, long offset) {
+    TaskRecord record = old.record().withWaitsMoved(offset);
+    record = record.isHeld() ? record.waiting(Award.State.RETURNED, record.tries()) : record;
+    TaskRow task = TaskRow.of(record, old.since() + offset);
+    task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
+    if (!task.waits().tasks().isEmpty()) {
+      state.dependencies.linkLater(task, false);
+    }
+    if (record.hasFailed()) {
+      target.addFailed(task.moved(record, task.since(), state.ended.number()));
+    } else {
+      state.add(task);
+      state.groups.update(task, 0, group -> group.plusOpen(1));
+    }
+  }
+
+  /**
+   * Counts an ended task in its group. A group also counts tasks that are no longer kept. The first
+   * ledger takes these over: it gets all old counts, less the tasks that the other ledgers keep.
+   */
+  private void countEnded(TaskRecord task) {
+    int more = (ledger.keeps(task.id()) ? 1 : 0) - (ledger.number() == 0 ? 1 : 0);
+    Status how = task.end().orElseThrow().status();
+    if (more != 0) {
+      task.content().readGroup().ifPresent(name -> count(name, it -> it.plusEnded(how, more)));
+    }
+  }
+
+  private void copyGroups(LedgerState source) {
+    if (ledger.number() == 0) {
+      source.groups.forEach(
+          (name, old) -> {
+            count(name, group -> group.plusEndedOf(old));
+            target.storeIfDue();
+          });
+    }
+  }
+
+  private void count(String group, UnaryOperator<TaskGroup> change) {
+    state.groups.update(group, 0, it -> change.apply(it).endingOn(state.ended.number()));
+  }
+}

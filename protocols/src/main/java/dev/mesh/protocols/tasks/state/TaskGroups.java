@@ -1,0 +1,107 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.TaskGroup;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Row;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * The task groups of a ledger. A group exists from its first task until the ledger no longer keeps
+ * any of its tasks.
+ */
+final class TaskGroups {
+  /**
+   * A group as it is stored.
+   *
+   * @param keptFailures the number of its failed tasks that still have a row
+   */
+  private record Stored(TaskGroup group, int keptFailures) {
+    static final Stored EMPTY = new Stored(TaskGroup.EMPTY, 0);
+
+    /** Returns whether the group ends with its last page. */
+    boolean hasOnlyPages() {
+      return group.open() == 0 && keptFailures == 0;
+    }
+  }
+
+  private final BufferedRows rows;
+  private final EndedTasks ended;
+
+  TaskGroups(BufferedRows rows, EndedTasks ended) {
+    this.rows = rows;
+    this.ended = ended;
+  }
+
+  Optional<TaskGroup> get(String name) {
+    return read(name).filter(this::isKept).map(Stored::group);
+  }
+
+  private boolean isKept(Stored it) {
+    return !it.hasOnlyPages() || ended.isKept(it.group().lastPage());
+  }
+
+  private Optional<Stored> read(String name) {
+    return rows.get(Table.GROUPS.key().endingIn(name)).map(TaskGroups::decode);
+  }
+
+  private static Stored decode(Bytes value) {
+    BinaryReader in = new BinaryReader(value);
+    return new Stored(TaskGroup.readFrom(in), in.i32());
+  }
+
+  /** Visits all groups. This reads the whole table. */
+  void forEach(BiConsumer<String, TaskGroup> visitor) {
+    Key table = Table.GROUPS.key();
+    rows.forEach(
+        table,
+        (key, value) -> {
+          if (isKept(decode(value))) {
+            visitor.accept(key.endingAfter(table, 0), decode(value).group());
+          }
+        });
+  }
+
+  /** Changes the group of a task, if the task has one. */
+  void update(TaskRow task, int moreFailures, UnaryOperator<TaskGroup> change) {
+    task.spec().group().ifPresent(name -> update(name, moreFailures, change));
+  }
+
+  void update(String name, int moreFailures, UnaryOperator<TaskGroup> change) {
+    Optional<Stored> stored = read(name);
+    stored.filter(Stored::hasOnlyPages).ifPresent(it -> rows.delete(endKey(name, it)));
+    Stored before = stored.filter(this::isKept).orElse(Stored.EMPTY);
+    Stored after = new Stored(change.apply(before.group()), before.keptFailures() + moreFailures);
+    BinaryWriter out = new BinaryWriter(32);
+    after.group().writeTo(out);
+    rows.put(Table.GROUPS.key().endingIn(name), out.i32(after.keptFailures()).done());
+    if (after.hasOnlyPages()) {
+      rows.add(endKey(name, after), Bytes.EMPTY);
+    }
+  }
+
+  private static Key endKey(String name, Stored it) {
+    return Table.GROUP_ENDS.key().plus(it.group().lastPage()).endingIn(name);
+  }
+
+  /** Returns the first rows that mark a group as over. */
+  List<Row> over(int limit) {
+    Key table = Table.GROUP_ENDS.key();
+    return rows.first(table, table.plus(ended.bounds().firstKept()), limit);
+  }
+
+  void sweep(int limit) {
+    for (Row end : over(limit)) {
+      rows.delete(end.key());
+      rows.delete(Table.GROUPS.key().endingIn(end.key().endingAfter(Table.GROUP_ENDS.key(), 1)));
+    }
+  }
+}

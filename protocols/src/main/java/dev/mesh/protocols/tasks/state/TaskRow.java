@@ -1,0 +1,170 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Line;
+import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An open or a failed task, with what only its ledger knows about it. Times are by the steady
+ * clock.
+ *
+ * @param since when the task was submitted or, if it has failed, when it failed
+ * @param page the page of ended tasks that has the id of a failed task; 0 for an open task
+ * @param isWatched whether other tasks wait, or have waited, for this one
+ */
+public record TaskRow(
+    TaskRecord record,
+    TaskSpec spec,
+    String kind,
+    long since,
+    int page,
+    Waits waits,
+    boolean isWatched,
+    Permit permit) {
+  /** How long a task keeps the permit of another ledger without getting a worker. */
+  static final long UNUSED_PERMIT_MILLIS = 5_000;
+
+  /**
+   * The other tasks that a task waits for. This is the task's own copy of their outcomes: a task
+   * leaves the list when its end has done, and is never looked up again.
+   *
+   * @param failed a predecessor that has ended without completing
+   * @param overAt when the latest wait for a task or a signal was over; 0 if there was none
+   */
+  public record Waits(List<String> tasks, Optional<String> failed, long overAt) {
+    static final Waits NONE = new Waits(List.of(), Optional.empty(), 0);
+
+    Waits forTasks(List<String> others) {
+      return new Waits(others, Optional.empty(), overAt);
+    }
+
+    Waits overAt(long time) {
+      return new Waits(tasks, failed, time);
+    }
+  }
+
+  /**
+   * A task's permit for its {@link Limit}.
+   *
+   * @param ticket the number of the request to another ledger; 0 if there is none
+   * @param at when the task got the permit
+   */
+  public record Permit(long ticket, boolean isHeld, long at) {
+    static final Permit NONE = new Permit(0, false, 0);
+  }
+
+  static TaskRow of(TaskRecord record, long since) {
+    TaskSpec spec = record.content().readSpec();
+    String kind = Requirement.kindOf(spec.requirement());
+    return new TaskRow(record, spec, kind, since, 0, Waits.NONE, false, Permit.NONE);
+  }
+
+  public String id() {
+    return record.id();
+  }
+
+  TaskRow with(TaskRecord next) {
+    return new TaskRow(next, spec, kind, since, page, waits, isWatched, permit);
+  }
+
+  TaskRow with(Waits next) {
+    return new TaskRow(record, spec, kind, since, page, next, isWatched, permit);
+  }
+
+  TaskRow with(Permit next) {
+    return new TaskRow(record, spec, kind, since, page, waits, isWatched, next);
+  }
+
+  TaskRow watched() {
+    return new TaskRow(record, spec, kind, since, page, waits, true, permit);
+  }
+
+  /** Returns the row of a task that has ended, or is open again. */
+  TaskRow moved(TaskRecord next, long now, int nextPage) {
+    return new TaskRow(next, spec, kind, now, nextPage, waits, isWatched, permit);
+  }
+
+  /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
+  TaskRow copy() {
+    TaskRecord copy = record.copy();
+    return new TaskRow(
+        copy, copy.content().readSpec(), kind, since, page, waits, isWatched, permit);
+  }
+
+  Table table() {
+    if (!record.isOpen()) {
+      return Table.FAILED;
+    }
+    return record.isHeld() ? Table.HELD : Table.WAITING;
+  }
+
+  // ---- when the task is due
+
+  /** Returns until when the handler sleeps or waits for a signal; 0 if it does not. */
+  public long sleepsUntil() {
+    return record.steps().unfinishedWait().isPresent() ? record.steps().until() : 0;
+  }
+
+  /** Returns whether the task waits for another task, for a signal or for the end of a sleep. */
+  public boolean isBlocked(long now) {
+    return !waits.tasks().isEmpty() || sleepsUntil() > now;
+  }
+
+  /** Returns whether a worker has the task under a rate limit, and its start is not recorded. */
+  public boolean awaitsStart() {
+    return record.isHeld() && permit.isHeld() && spec.limit().orElseThrow().isRate();
+  }
+
+  /** Returns the place at which the task waits for a worker; empty if it waits for an event. */
+  public Optional<Place> turn() {
+    if (table() != Table.WAITING || !waits.tasks().isEmpty() || sleepsUntil() == Long.MAX_VALUE) {
+      return Optional.empty();
+    }
+    long due = Math.max(since, Math.max(waits.overAt(), record.tries().notBefore()));
+    due = Math.max(due, sleepsUntil());
+    boolean startsLater = spec.notBefore() > record.submittedAt() + (due - since);
+    Line.Timing bySteadyClock = due == since ? Line.Timing.AT_ONCE : Line.Timing.STEADY;
+    boolean byHash = Requirement.wayOf(spec.requirement()) == Requirement.Way.HASH;
+    Line line =
+        new Line(
+            Line.Purpose.WORKER,
+            spec.requirement(),
+            spec.priority(),
+            byHash ? HashPlacement.shardOf(id()) : 0,
+            startsLater ? Line.Timing.WALL : bySteadyClock);
+    return Optional.of(place(line, startsLater ? spec.notBefore() : due));
+  }
+
+  /** Returns the task's places in the lines. {@link Limits} adds those that need a permit. */
+  List<Place> places() {
+    if (!record.isOpen() || (record.isHeld() && spec.deadline() == Long.MAX_VALUE)) {
+      return List.of();
+    }
+    List<Place> places = new ArrayList<>(2);
+    if (spec.limit().isEmpty() || permit.isHeld()) {
+      turn().ifPresent(places::add);
+    }
+    if (spec.deadline() != Long.MAX_VALUE) {
+      places.add(place(Line.DEADLINES, Math.max(0, spec.deadline())));
+    }
+    if (waits.failed().isPresent()) {
+      places.add(place(Line.CHORES, 0));
+    } else if (permit.isHeld() && !record.isHeld()) {
+      places.add(place(Line.CHORES, permit.at() + UNUSED_PERMIT_MILLIS));
+    }
+    return places;
+  }
+
+  private Place place(Line line, long due) {
+    return new Place(line, new Position(due, record.order(), id(), since, record.bytes()));
+  }
+}

@@ -1,0 +1,78 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.TaskRow.Permit;
+import dev.mesh.protocols.tasks.state.TaskRow.Waits;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The binary form of a {@link TaskRow}. A large payload and large steps are a second row, so that
+ * lists need not read them.
+ */
+final class TaskRowCodec {
+  private static final int MAX_INLINE_BYTES = 1024;
+
+  private TaskRowCodec() {}
+
+  static boolean hasDataRow(TaskRecord task) {
+    return task.content().payload().length() + task.steps().bytes() > MAX_INLINE_BYTES;
+  }
+
+  static Bytes toBytes(TaskRow row) {
+    TaskRecord task = row.record();
+    boolean hasDataRow = hasDataRow(task);
+    Steps steps = task.steps();
+    TaskRecord head =
+        hasDataRow
+            ? task.withData(Bytes.EMPTY, new Steps(List.of(), steps.awaits(), steps.until()))
+            : task;
+    BinaryWriter out = new BinaryWriter(head.bytes()).bytes(head::writeTo);
+    out.i64(row.since()).i32(row.page());
+    out.texts(row.waits().tasks()).optionalText(row.waits().failed()).i64(row.waits().overAt());
+    out.flag(row.isWatched());
+    out.i64(row.permit().ticket()).flag(row.permit().isHeld()).i64(row.permit().at());
+    return out.flag(hasDataRow).flag(steps.unfinishedWait().isPresent()).done();
+  }
+
+  static Bytes dataToBytes(TaskRecord task) {
+    BinaryWriter out = new BinaryWriter(task.bytes()).bytes(task.content().payload());
+    new Steps(task.steps().finished(), Optional.empty(), 0).writeTo(out);
+    return out.done();
+  }
+
+  /**
+   * Reads a task.
+   *
+   * @param data reads the second row; if it returns nothing, the task lacks payload and steps
+   */
+  static TaskRow fromBytes(Bytes bytes, Supplier<Optional<Bytes>> data) {
+    BinaryReader in = new BinaryReader(bytes);
+    TaskRecord head = TaskRecord.fromBytes(in.bytes());
+    long since = in.i64();
+    int page = in.i32();
+    TaskRow row = TaskRow.of(head, since).moved(head, since, page);
+    row = row.with(new Waits(List.copyOf(in.texts()), in.optionalText(), in.i64()));
+    row = in.flag() ? row.watched() : row;
+    row = row.with(new Permit(in.i64(), in.flag(), in.i64()));
+    return in.flag() ? row.with(withData(head, in.flag(), data.get())) : row;
+  }
+
+  private static TaskRecord withData(TaskRecord head, boolean stillWaits, Optional<Bytes> data) {
+    Steps steps = head.steps();
+    if (data.isEmpty()) {
+      boolean waitsForTask = steps.awaits().flatMap(Wait::task).isPresent();
+      return stillWaits || waitsForTask ? head : head.withData(Bytes.EMPTY, Steps.NONE);
+    }
+    BinaryReader in = new BinaryReader(data.get());
+    Bytes payload = in.bytes();
+    return head.withData(
+        payload, new Steps(Steps.readFrom(in).finished(), steps.awaits(), steps.until()));
+  }
+}

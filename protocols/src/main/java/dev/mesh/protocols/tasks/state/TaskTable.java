@@ -1,0 +1,228 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Row;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The open and the failed tasks of a ledger. The heap has the tasks that workers hold, and those
+ * that have changed since the latest checkpoint. A checkpoint gives each changed task its rows; a
+ * change takes the task out of the rows again. So a task that begins and ends between two
+ * checkpoints never has a row.
+ */
+final class TaskTable {
+  private static final Key SIZES = Table.COUNTERS.key().plus("tasks");
+
+  private static final int NO_DATA_ROW = -1;
+
+  /** A task in the heap. */
+  private static final class Slot {
+    TaskRow row;
+
+    /** Whether the rows have the task as it is now. */
+    boolean isStored;
+
+    /** The number of steps in the task's second row. Steps are only ever added. */
+    int storedSteps = NO_DATA_ROW;
+
+    Slot(TaskRow row) {
+      this.row = row;
+    }
+
+    void markStored() {
+      isStored = true;
+      TaskRecord task = row.record();
+      storedSteps = TaskRowCodec.hasDataRow(task) ? task.steps().finished().size() : NO_DATA_ROW;
+    }
+  }
+
+  private final BufferedRows rows;
+  private final Lines lines;
+  private final Map<String, Slot> inHeap = new HashMap<>();
+
+  /** The number of rows in each table. The check for a new id skips an empty table. */
+  private final Map<Table, Long> sizes = new EnumMap<>(Table.class);
+
+  private int heldTasks;
+  private long heldBytes;
+  private long otherBytes;
+
+  /** Reads the tasks that workers hold. */
+  TaskTable(BufferedRows rows, Lines lines) {
+    this.rows = rows;
+    this.lines = lines;
+    Optional<BinaryReader> stored = rows.get(SIZES).map(BinaryReader::new);
+    for (Table table : List.of(Table.HELD, Table.WAITING, Table.FAILED)) {
+      sizes.put(table, stored.map(BinaryReader::i64).orElse(0L));
+    }
+    Key held = Table.HELD.key();
+    for (Row row : rows.first(held, Math.toIntExact(size(Table.HELD)))) {
+      Slot slot = new Slot(decode(row.key().endingAfter(held, 0), row.value()));
+      slot.markStored();
+      inHeap.put(slot.row.id(), slot);
+      count(slot.row, 1);
+    }
+  }
+
+  // ---- reading
+
+  Optional<TaskRow> find(String id) {
+    return findInHeap(id).or(() -> read(id).map(value -> decode(id, value)));
+  }
+
+  /** Returns a task, perhaps without its payload and its steps. Do not change such a task. */
+  Optional<TaskRow> findBrief(String id) {
+    return findInHeap(id).or(() -> read(id).map(it -> TaskRowCodec.fromBytes(it, Optional::empty)));
+  }
+
+  Optional<TaskRow> findInHeap(String id) {
+    Slot slot = inHeap.get(id);
+    return slot == null ? Optional.empty() : Optional.of(slot.row);
+  }
+
+  private Optional<Bytes> read(String id) {
+    return read(Table.WAITING, id).or(() -> read(Table.FAILED, id));
+  }
+
+  private Optional<Bytes> read(Table table, String id) {
+    return size(table) == 0 ? Optional.empty() : rows.get(table.key().endingIn(id));
+  }
+
+  private TaskRow decode(String id, Bytes value) {
+    return TaskRowCodec.fromBytes(value, () -> Optional.of(rows.get(dataKey(id)).orElseThrow()));
+  }
+
+  private static Key dataKey(String id) {
+    return Table.DATA.key().endingIn(id);
+  }
+
+  long size(Table table) {
+    return sizes.get(table);
+  }
+
+  Stream<TaskRow> inHeap() {
+    return inHeap.values().stream().map(slot -> slot.row);
+  }
+
+  /** Visits all tasks with the wanted ids. This reads the whole ledger. */
+  void forEach(Predicate<String> isWanted, Consumer<TaskRow> visitor) {
+    inHeap().filter(row -> isWanted.test(row.id())).forEach(visitor);
+    for (Table table : List.of(Table.WAITING, Table.FAILED)) {
+      rows.forEach(
+          table.key(),
+          (key, value) -> {
+            String id = key.endingAfter(table.key(), 0);
+            if (isWanted.test(id)) {
+              visitor.accept(decode(id, value));
+            }
+          });
+    }
+  }
+
+  long heldBytes() {
+    return heldBytes;
+  }
+
+  /** Returns the number of tasks that the next checkpoint takes out of the heap. */
+  int unstoredTasks() {
+    return inHeap.size() - heldTasks;
+  }
+
+  long unstoredBytes() {
+    return otherBytes;
+  }
+
+  // ---- changing
+
+  void add(TaskRow task) {
+    inHeap.put(task.id(), new Slot(task));
+    count(task, 1);
+    lines.announce(Optional.empty(), Optional.of(task));
+  }
+
+  /** Replaces a task that {@link #find} has returned. */
+  void replace(TaskRow before, TaskRow after) {
+    Slot slot = takeOut(before);
+    slot.row = after;
+    inHeap.put(after.id(), slot);
+    count(after, 1);
+    lines.announce(Optional.of(before), Optional.of(after));
+  }
+
+  /** Removes a task that {@link #find} has returned. */
+  void remove(TaskRow task) {
+    if (takeOut(task).storedSteps != NO_DATA_ROW) {
+      rows.delete(dataKey(task.id()));
+    }
+    inHeap.remove(task.id());
+    lines.announce(Optional.of(task), Optional.empty());
+  }
+
+  /** Deletes the rows of a task that is about to change, except for its second row. */
+  private Slot takeOut(TaskRow task) {
+    Slot slot = inHeap.get(task.id());
+    if (slot == null) {
+      slot = new Slot(task);
+      slot.markStored();
+    } else {
+      count(task, -1);
+    }
+    if (slot.isStored) {
+      slot.isStored = false;
+      rows.delete(task.table().key().endingIn(task.id()));
+      sizes.merge(task.table(), -1L, Long::sum);
+      ListIndex.keysOf(task).forEach(rows::delete);
+      task.places().forEach(lines::erase);
+    }
+    return slot;
+  }
+
+  private void count(TaskRow task, int sign) {
+    long bytes = (long) sign * task.record().bytes();
+    if (task.record().isHeld()) {
+      heldTasks += sign;
+      heldBytes += bytes;
+    } else {
+      otherBytes += bytes;
+    }
+  }
+
+  /** Writes the rows of the changed tasks, and keeps only the held tasks in the heap. */
+  void store() {
+    inHeap.values().stream().filter(slot -> !slot.isStored).forEach(this::store);
+    inHeap.values().removeIf(slot -> !slot.row.record().isHeld());
+    otherBytes = 0;
+    BinaryWriter out = new BinaryWriter(32);
+    sizes.values().forEach(out::i64);
+    rows.put(SIZES, out.done());
+  }
+
+  private void store(Slot slot) {
+    TaskRow task = slot.row;
+    rows.put(task.table().key().endingIn(task.id()), TaskRowCodec.toBytes(task));
+    sizes.merge(task.table(), 1L, Long::sum);
+    int steps = task.record().steps().finished().size();
+    if (TaskRowCodec.hasDataRow(task.record()) && slot.storedSteps != steps) {
+      rows.put(dataKey(task.id()), TaskRowCodec.dataToBytes(task.record()));
+    }
+    ListIndex.keysOf(task).forEach(key -> rows.put(key, Bytes.EMPTY));
+    task.places().forEach(lines::write);
+    if (task.record().isHeld()) {
+      slot.row = task.copy();
+      slot.markStored();
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.simulation.Seeds;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Answer.TaskView;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Call.Filter;
+import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.ListKey;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Compares lists, read page by page, with what a filter picks from all tasks. */
+class ListsTest {
+  private static final List<String> KINDS = List.of("work", "mail", "rare");
+
+  @Test
+  void pagesAddUpToAllMatchingTasksInOrder() {
+    Seeds.run(4, seed -> compare(new SeededRandom(seed)));
+  }
+
+  private static long compare(SeededRandom draws) {
+    DeskFixture desk = new DeskFixture(DeskFixture.settings(64 << 20));
+    long began = desk.now;
+    List<TaskView> all = fill(desk, draws).stream().map(desk::view).toList();
+    for (int i = 0; i < 150; i++) {
+      Filter filter = filter(draws, began);
+      List<String> expected =
+          all.stream()
+              .filter(filter::accepts)
+              .map(it -> ListKey.of(it.record()))
+              .sorted(filter.order())
+              .map(ListKey::id)
+              .toList();
+      assertEquals(expected, readAll(desk, filter), filter::toString);
+    }
+    return all.size();
+  }
+
+  private static Set<String> fill(DeskFixture desk, SeededRandom draws) {
+    Set<String> ids = new TreeSet<>();
+    for (int i = 0; i < 400; i++) {
+      String id = draws.pick(List.of("", "order-of-a-customer-", "o")) + draws.below(100_000);
+      SpecBuilder spec = DeskFixture.spec().kind(draws.pick(KINDS));
+      ids.add(id);
+      desk.submit(
+          id,
+          (draws.chance(40) ? spec.group("g" + draws.below(2)) : spec).build(),
+          "x".repeat(draws.below(3_000)));
+      LedgerEntry entry = new LedgerEntry(0);
+      String other = draws.pick(List.copyOf(ids));
+      int what = draws.below(10);
+      if (what == 0) {
+        entry.award(other, new WorkerId(new PeerId("program"), 1, Optional.of("session")));
+      } else if (what == 1) {
+        entry.reopen(other);
+      } else {
+        entry.end(
+            other, 0, new End(draws.pick(List.of(Status.values())), Bytes.EMPTY, 0, desk.now));
+      }
+      desk.state.apply(entry.toBytes(desk.state.stamp(), LedgerId.ONLY));
+      desk.pass(draws.below(2));
+      if (draws.chance(2)) {
+        desk.restart();
+      }
+    }
+    return ids;
+  }
+
+  private static Filter filter(SeededRandom draws, long began) {
+    Call.ByTime byTime =
+        new Call.ByTime(
+            Optional.of(draws.pick(KINDS)).filter(any -> draws.chance(50)),
+            draws.chance(50) ? began + draws.below(100) : 0,
+            draws.chance(50) ? began + draws.below(200) : Long.MAX_VALUE,
+            draws.chance(50),
+            0);
+    return new Filter(
+        Optional.of(draws.pick(List.of(Phase.values()))).filter(any -> draws.chance(60)),
+        1 + draws.below(40),
+        Optional.empty(),
+        Optional.of("g" + draws.below(3)).filter(any -> draws.chance(40)),
+        Optional.of(byTime).filter(any -> draws.chance(60)));
+  }
+
+  private static List<String> readAll(DeskFixture desk, Filter first) {
+    List<String> ids = new ArrayList<>();
+    for (Filter filter = first; ; ) {
+      desk.call(new Call.ListTasks(desk.nextCall(), filter));
+      List<TaskView> page = assertInstanceOf(Answer.Listed.class, desk.answers.get(0)).tasks();
+      page.forEach(task -> ids.add(task.record().id()));
+      if (page.size() < filter.limit()) {
+        return ids;
+      }
+      filter = filter.following(ListKey.of(page.get(page.size() - 1).record()), filter.limit());
+    }
+  }
+
+  @Test
+  void readsOnlyThePagesThatItNeeds() {
+    DeskFixture desk = new DeskFixture(DeskFixture.settings(64 << 20));
+    for (int i = 0; i < 250; i++) {
+      desk.submit("order-" + (1_000 + i), DeskFixture.spec().build(), "x".repeat(4_000));
+      desk.call(new Call.Cancel(desk.nextCall(), "order-" + (1_000 + i)));
+    }
+    desk.restart();
+    assertEquals(16, desk.disk.size(Table.PAGES));
+    long before = desk.disk.reads;
+
+    desk.call(
+        new Call.ListTasks(
+            0, new Filter(Optional.empty(), 5, Optional.of("order-1100"), Optional.empty())));
+
+    assertEquals("order-1101", ((Answer.Listed) desk.answers.get(0)).tasks().get(0).record().id());
+    assertTrue(desk.disk.reads - before <= 2);
+  }
+}

@@ -1,0 +1,79 @@
+package dev.mesh.protocols.tasks.desk;
+
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Makes the spec of a task for a test. */
+final class SpecBuilder {
+  private String kind = "work";
+  private List<String> avoided = List.of();
+  private int priority;
+  private int retries;
+  private long notBefore;
+  private long deadline = Long.MAX_VALUE;
+  private Predecessors after = Predecessors.NONE;
+  private Optional<Limit> limit = Optional.empty();
+  private Optional<String> group = Optional.empty();
+
+  SpecBuilder kind(String name) {
+    kind = name;
+    return this;
+  }
+
+  SpecBuilder avoid(String... peers) {
+    avoided = List.of(peers);
+    return this;
+  }
+
+  SpecBuilder priority(int level) {
+    priority = level;
+    return this;
+  }
+
+  SpecBuilder retries(int count) {
+    retries = count;
+    return this;
+  }
+
+  SpecBuilder notBefore(long time) {
+    notBefore = time;
+    return this;
+  }
+
+  SpecBuilder deadline(long time) {
+    deadline = time;
+    return this;
+  }
+
+  SpecBuilder after(String... tasks) {
+    after = new Predecessors(List.of(tasks), false);
+    return this;
+  }
+
+  SpecBuilder afterAny(String... tasks) {
+    after = new Predecessors(List.of(tasks), true);
+    return this;
+  }
+
+  SpecBuilder limit(Limit shared) {
+    limit = Optional.of(shared);
+    return this;
+  }
+
+  SpecBuilder group(String name) {
+    group = Optional.of(name);
+    return this;
+  }
+
+  TaskSpec build() {
+    Requirement requirement =
+        new Requirement(kind, new TreeSet<>(), Requirement.Way.AUCTION, avoided);
+    return new TaskSpec(
+        requirement.toBytes(), priority, retries, notBefore, deadline, after, limit, group);
+  }
+}

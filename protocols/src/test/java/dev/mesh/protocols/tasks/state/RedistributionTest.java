@@ -1,0 +1,110 @@
+package dev.mesh.protocols.tasks.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.rows.MemoryRows;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class RedistributionTest {
+  private static final int TASKS = 30;
+  private static final WorkerId WORKER = new WorkerId(new PeerId("a"), 1);
+
+  /** The steady clock of the old ledger is behind its wall clock. */
+  private static final Stamp NOW = new Stamp(9_000, 2_000);
+
+  private final LedgerState old = new LedgerState(new MemoryRows());
+
+  private void apply(Consumer<LedgerEntry> changes) {
+    LedgerEntry entry = new LedgerEntry(0);
+    changes.accept(entry);
+    old.apply(entry.toBytes(NOW, LedgerId.ONLY));
+  }
+
+  private void submit(String id, List<String> after, Optional<Limit> limit) {
+    Bytes requirement = new Requirement("work", Set.of(), Requirement.Way.AUCTION).toBytes();
+    TaskSpec spec =
+        new TaskSpec(
+            requirement,
+            0,
+            0,
+            0,
+            Long.MAX_VALUE,
+            new Predecessors(after, false),
+            limit,
+            Optional.of("g"));
+    apply(entry -> entry.submit(id, TaskContent.of(spec, Bytes.utf8(id)), Optional.empty()));
+  }
+
+  private void submitAndEnd(String id, Status how) {
+    submit(id, List.of(), Optional.empty());
+    apply(entry -> entry.end(id, 0, new End(how, Bytes.utf8("out"), 0, NOW.wall())));
+  }
+
+  /** Copies the old ledger, and returns the new ones as a restart finds them. */
+  private static List<LedgerState> copy(List<LedgerState> sources, int count) {
+    List<LedgerState> ledgers = new ArrayList<>();
+    for (int number = 0; number < count; number++) {
+      MemoryRows disk = new MemoryRows();
+      LedgerState state = new LedgerState(disk);
+      new Redistribution(sources, state, new LedgerId(number, count), () -> disk.store(state))
+          .run(1_000);
+      ledgers.add(new LedgerState(disk));
+      ledgers.get(number).checkInvariants();
+    }
+    return ledgers;
+  }
+
+  @Test
+  void everyTaskAndEveryCountSurvivesTheWayThereAndBack() {
+    submitAndEnd("dropped", Status.COMPLETED);
+    apply(entry -> entry.forget(2, 1));
+    for (int i = 0; i < TASKS; i++) {
+      submitAndEnd("done" + i, Status.COMPLETED);
+      submitAndEnd("failed" + i, Status.FAILED);
+      submit("held" + i, List.of(), Optional.of(new Limit("key", TASKS, 0)));
+      submit("after" + i, List.of("done" + i, "held" + i), Optional.empty());
+      String held = "held" + i;
+      apply(entry -> entry.award(held, WORKER));
+    }
+    apply(entry -> entry.suspend("held0", 1, Wait.forTime("sleep:1", 500), NOW.steady() + 500));
+    apply(entry -> entry.pause("mail", true));
+
+    List<LedgerState> three = copy(List.of(old), 3);
+    LedgerState back = copy(three, 1).get(0);
+
+    three.forEach(it -> assertTrue(it.kinds().of("work").open() > 0));
+    assertTrue(three.get(LedgerId.numberOf("after7", 3)).find("after7").isPresent());
+    assertEquals(
+        old.group("g").orElseThrow().endingOn(0), back.group("g").orElseThrow().endingOn(0));
+    assertEquals(2 * TASKS, back.kinds().of("work").get(Counter.WAITING));
+    assertEquals(List.of("held7"), back.find("after7").orElseThrow().waits().tasks());
+    assertEquals(
+        old.find("failed7").map(TaskRow::record), back.find("failed7").map(TaskRow::record));
+    assertEquals(old.ended().find("done7"), back.ended().find("done7"));
+    assertEquals(NOW.wall() + 500, back.find("held0").orElseThrow().sleepsUntil());
+    assertTrue(back.isKnown("dropped"));
+    assertEquals(List.of("mail"), back.paused());
+    assertEquals(1_000, back.token);
+  }
+}
