@@ -6,6 +6,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
@@ -34,8 +35,10 @@ final class Region<M> {
   /** Keeps the mesh's type names apart from those of an application. */
   private static final String PREFIX = "dev.mesh.";
 
-  /** How long a stopping member tries to hand its coordinator over. */
-  private static final Duration HAND_OVER = Duration.ofSeconds(1);
+  private static final Duration SHORT_HAND_OVER = Duration.ofMillis(100);
+
+  /** For a cluster with a removal margin, which would delay the next coordinator. */
+  private static final Duration LONG_HAND_OVER = Duration.ofSeconds(1);
 
   private final ActorSystem<?> system;
   private final ActorRef actor;
@@ -55,6 +58,11 @@ final class Region<M> {
             .withAllocationStrategy(allocation);
     this.system = system;
     this.actor = Adapter.toClassic(ClusterSharding.get(system).init(entity));
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseClusterExiting(),
+            "mesh-limits-hand-over",
+            this::limitHandOver);
   }
 
   /**
@@ -87,29 +95,28 @@ final class Region<M> {
     actor.tell(new ShardRegion.StartEntity(Integer.toString(number)), replyTo);
   }
 
-  /**
-   * Stops the region without a hand-off; the coordinator then allocates its shards elsewhere. The
-   * next coordinator starts when this member is removed. Only if the cluster has a removal margin,
-   * which would delay that, does the stop wait for a hand-over of the coordinator.
-   */
+  /** Stops the region without a hand-off. The coordinator then allocates its shards elsewhere. */
   void stop() {
     actor.tell(PoisonPill.getInstance(), noSender());
+  }
+
+  /**
+   * Bounds the hand-over of the coordinator, which takes many seconds if the next member stops at
+   * the same time. Without a hand-over, the next coordinator starts when this member is removed.
+   * Pekko's own tasks in this phase need an answer from the coordinator's manager first.
+   */
+  private CompletionStage<Done> limitHandOver() {
     Cluster cluster = Cluster.get(system);
-    if (cluster.downingProvider().downRemovalMargin().toMillis() == 0
-        || cluster.state().members().size() <= 1) {
-      stopCoordinator();
-      return;
-    }
-    CoordinatedShutdown.get(system)
-        .addTask(
-            CoordinatedShutdown.PhaseClusterExiting(),
-            "mesh-stops-coordinator",
-            () -> {
-              system
-                  .scheduler()
-                  .scheduleOnce(HAND_OVER, this::stopCoordinator, system.executionContext());
-              return CompletableFuture.completedStage(Done.getInstance());
-            });
+    boolean isWorthWaiting =
+        cluster.downingProvider().downRemovalMargin().toMillis() > 0
+            && cluster.state().members().size() > 1;
+    system
+        .scheduler()
+        .scheduleOnce(
+            isWorthWaiting ? LONG_HAND_OVER : SHORT_HAND_OVER,
+            this::stopCoordinator,
+            system.executionContext());
+    return CompletableFuture.completedStage(Done.getInstance());
   }
 
   private void stopCoordinator() {
