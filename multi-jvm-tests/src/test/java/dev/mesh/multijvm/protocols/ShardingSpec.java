@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.peer.Peer;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.task.Task;
@@ -20,8 +21,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A task with hash placement runs at the host of its shard. When a host dies, its tasks run at the
- * other peers, and its shards move there. By now, "c" runs in its fourth actor system.
+ * A task with hash placement runs at the host of its shard, and the ledger's entity lives at its
+ * leader. When a host dies, its tasks run at the other peers, and its shards move there. By now,
+ * "c" runs in its fourth actor system.
  */
 final class ShardingSpec implements Spec {
   private static final String KIND = "spec-hashed";
@@ -42,6 +44,7 @@ final class ShardingSpec implements Spec {
     if (node.is("a")) {
       awaitHosts(node, Set.of(node.id("a"), node.id("b"), node.id("c")));
     }
+    awaitLedgerAtItsLeader(peer);
     node.barrier("spread");
 
     if (node.is("c")) {
@@ -54,7 +57,17 @@ final class ShardingSpec implements Spec {
     }
     // A barrier in which "b" waits would fail when "c" is aborted.
     eventually(() -> assertTrue(node.mesh().gossip().get(KIND).isPresent()));
+    awaitLedgerAtItsLeader(peer);
     node.barrier("moved");
+  }
+
+  private static void awaitLedgerAtItsLeader(Peer peer) {
+    GroupId ledger = peer.state().directory().ledgers().get(0);
+    eventually(
+        () ->
+            assertEquals(
+                peer.state().groupsLed().containsKey(ledger) ? Set.of(0) : Set.of(),
+                peer.shards().hosted().get("ledgers")));
   }
 
   /** Waits until tasks run at all of these peers, and each task at the host of its shard. */

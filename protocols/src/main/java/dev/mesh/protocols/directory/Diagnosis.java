@@ -23,15 +23,21 @@ import java.util.stream.Collectors;
  * @param warnings what may become a problem soon
  * @param stopRisk why stopping one more peer could interrupt the mesh; empty if any peer may be
  *     stopped
+ * @param shards for each peer that has answered, the number of its shards by type
  */
 public record Diagnosis(
-    Status status, List<Finding> problems, List<Finding> warnings, Optional<String> stopRisk) {
+    Status status,
+    List<Finding> problems,
+    List<Finding> warnings,
+    Optional<String> stopRisk,
+    Map<PeerId, Map<String, Integer>> shards) {
   /** The maximum number of groups that a finding lists. */
   private static final int MAX_LISTED = 5;
 
   public Diagnosis {
     problems = List.copyOf(problems);
     warnings = List.copyOf(warnings);
+    shards = Map.copyOf(shards);
   }
 
   /** The overall state. */
@@ -51,10 +57,17 @@ public record Diagnosis(
    *
    * @param trouble why the peer does not work normally; empty if it does
    * @param warnings what may become a problem soon
+   * @param shards the number of shards that the peer hosts, by type
    */
-  public record PeerCheck(Optional<Finding> trouble, List<Finding> warnings) {
+  public record PeerCheck(
+      Optional<Finding> trouble, List<Finding> warnings, Map<String, Integer> shards) {
     public PeerCheck {
       warnings = List.copyOf(warnings);
+      shards = Map.copyOf(shards);
+    }
+
+    public PeerCheck(Optional<Finding> trouble, List<Finding> warnings) {
+      this(trouble, warnings, Map.of());
     }
   }
 
@@ -108,14 +121,16 @@ public record Diagnosis(
         hasQuorum ? statusWithQuorum : Status.NO_QUORUM,
         problems,
         answers.values().stream().flatMap(it -> it.warnings().stream()).toList(),
-        stopRisk(directory, answers, groups));
+        stopRisk(directory, answers, groups),
+        answers.entrySet().stream()
+            .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().shards())));
   }
 
   /** Returns the same diagnosis with more warnings. */
   public Diagnosis with(List<Finding> moreWarnings) {
     List<Finding> all = new ArrayList<>(warnings);
     all.addAll(moreWarnings);
-    return new Diagnosis(status, problems, all, stopRisk);
+    return new Diagnosis(status, problems, all, stopRisk, shards);
   }
 
   private static List<Finding> peerProblems(

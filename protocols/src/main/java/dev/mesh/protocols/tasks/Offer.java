@@ -23,6 +23,7 @@ final class Offer {
 
   private final int slots;
   private final PerformanceByKind performance = new PerformanceByKind();
+  private Set<Integer> shards = Set.of();
   private StandingBid bid;
 
   /** A moving average of the time that a handler takes. */
@@ -45,10 +46,17 @@ final class Offer {
     int offered = open ? slots : 0;
     Map<String, Performance> byKind = Map.copyOf(performance.all());
     LongFunction<StandingBid> numbered =
-        number -> new StandingBid(number, kinds, capabilities, offered, queue(), resources, byKind);
+        number ->
+            new StandingBid(
+                number, kinds, capabilities, offered, queue(), resources, byKind, shards);
     if (!numbered.apply(bid.number()).equals(bid)) {
       bid = numbered.apply(bid.number() + 1);
     }
+  }
+
+  void updateShards(Set<Integer> hosted) {
+    shards = hosted;
+    update(bid.kinds(), bid.capabilities(), bid.slots() > 0, bid.resources());
   }
 
   /** Adapts the queue and the performance in the bid to the latest runs. */

@@ -76,6 +76,11 @@ public final class Worker {
     offer.update(kinds, capabilities, open && !stopping, resources);
   }
 
+  /** Names the shards of hash placement that this peer hosts in the standing bid. */
+  public void updateShards(Set<Integer> hosted) {
+    offer.updateShards(hosted);
+  }
+
   // ---- orders
 
   /**

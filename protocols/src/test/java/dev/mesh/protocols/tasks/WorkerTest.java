@@ -231,6 +231,16 @@ class WorkerTest {
   }
 
   @Test
+  void namesItsShardsInEveryLaterBid() {
+    worker.updateShards(Set.of(0, 127));
+    worker.offer(Set.of("work"), Set.of(), true, 0.5);
+    BinaryWriter out = new BinaryWriter(64);
+    TaskCodec.write(worker.report(0, 0).orElseThrow(), out);
+    WorkerReport received = TaskCodec.readReport(new BinaryReader(out.done()));
+    assertEquals(Set.of(0, 127), received.bid().orElseThrow().shards());
+  }
+
+  @Test
   void offersALongerQueueForShorterTasks() {
     int usual = offeredQueue();
     for (int i = 0; i < 50; i++) {

@@ -103,6 +103,7 @@ final class StatusCommand implements Callable<Integer> {
     } else {
       beginReport(console);
       print(status, console);
+      printShards(status.path("shards"), console);
       print(groups, "raft", List.of("leader", "term", "commit", "applied", "lag"), console);
       print(groups, "pbft", List.of("primary", "view", "commit", "applied", "tolerates"), console);
     }
@@ -176,6 +177,21 @@ final class StatusCommand implements Callable<Integer> {
     }
     console.print("");
     table.lines().forEach(console::print);
+  }
+
+  private static void printShards(JsonNode peers, Console console) {
+    if (!peers.isEmpty()) {
+      Table table = new Table("shards at", "ledgers", "hash", "schedules");
+      for (JsonNode peer : peers) {
+        table.row(
+            peer.path("peer").asText(),
+            peer.path("ledgers").asInt(),
+            peer.path("hash").asInt(),
+            peer.path("schedules").asInt());
+      }
+      console.print("");
+      table.lines().forEach(console::print);
+    }
   }
 
   /** Prints the feature level, and how many peers run each build. */

@@ -9,7 +9,6 @@ import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.MeshSettings;
-import dev.mesh.peer.shards.EntityType;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.OpenCalls;
@@ -155,7 +154,9 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     this.proxies = ActorProxies.open(context);
     ActorRef<Command> self = context.getSelf();
     protocols.startHealth(
-        environment.store(), (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
+        environment.store(),
+        environment.services().shards(),
+        (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
     protocols.startOperations(
         environment.store(), id -> tasks.map(it -> it.handlerOf(id)).orElse(RunningHandler.NONE));
     environment.services().shards().start(context, peer);
@@ -343,7 +344,6 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private void serve() {
     TaskService service = tasks.orElseThrow();
     Tasks started = service.start();
-    environment.services().shards().keepAlive(EntityType.HASH);
     lifecycle.ready().complete(started);
     protocols.startGossip(proxies, environment.gossip(), service::facts);
     ActorRef<Command> self = getContext().getSelf();

@@ -14,6 +14,7 @@ import dev.mesh.peer.protocols.PartitionActor;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.protocols.ReputationActor;
+import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.gossip.PeerFacts;
@@ -69,14 +70,14 @@ final class ProtocolActors {
   }
 
   /** Starts the actors that report on the health of this peer and of the others. */
-  void startHealth(Store store, HeartbeatActor.FailureListener onFailure) {
+  void startHealth(Store store, Shards shards, HeartbeatActor.FailureListener onFailure) {
     Optional<PeerKeys> keys = PeerKeys.of(guardian.getSystem().settings().config());
     guardian.spawn(
         restarting(HeartbeatActor.create(peer, recorder, onFailure)),
         PeerActor.HEARTBEAT.path(),
         HeartbeatActor.dispatcher());
     guardian.spawn(
-        restarting(PeerHealthActor.create(peer.state(), store, keys)),
+        restarting(PeerHealthActor.create(peer.state(), store, keys, shards)),
         PeerActor.CONDITION.path(),
         ReplicaManager.dispatcher());
   }

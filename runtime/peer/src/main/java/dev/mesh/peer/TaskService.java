@@ -6,6 +6,8 @@ import dev.mesh.lock.service.LockService;
 import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.settings.MeshSettings;
+import dev.mesh.peer.shards.EntityType;
+import dev.mesh.peer.shards.LedgerFinder;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
@@ -71,6 +73,7 @@ final class TaskService {
   private final MemoryService memory;
   private final LockService sessions;
   private final EvidenceLog evidence;
+  private final Shards shards;
   private final ScheduleService schedules;
   private final PeerContext peer;
   private final ReputationRecorder recorder;
@@ -82,6 +85,9 @@ final class TaskService {
 
   /** Empty until {@link #startActors}. */
   private Optional<LedgerClient> ledgers = Optional.empty();
+
+  /** Empty until {@link #startActors}. */
+  private volatile Optional<LedgerFinder> finder = Optional.empty();
 
   private volatile boolean stopping;
 
@@ -104,7 +110,8 @@ final class TaskService {
     this.memory = services.memory();
     this.sessions = services.sessions();
     this.evidence = services.evidence();
-    this.schedules = new ScheduleService(system, settings, memory, services.shards(), peer.state());
+    this.shards = services.shards();
+    this.schedules = new ScheduleService(system, settings, memory, shards, peer.state());
     this.peer = peer;
     this.recorder = recorder;
     TaskSettings tasks = settings.tasks();
@@ -129,7 +136,8 @@ final class TaskService {
                 new TaskActors.Placement(
                     id -> peer.state().reputations().getOrDefault(id, Reputation.NEUTRAL),
                     this::record,
-                    this::ring)),
+                    this::ring),
+                ledger -> finder.orElseThrow().locate(ledger)),
             tasks);
     messages.setReceiver(actors::receive);
   }
@@ -174,6 +182,16 @@ final class TaskService {
     if (ledgers.isEmpty()) {
       WorkerId worker = new WorkerId(peer.id(), peer.incarnation());
       ledgers = Optional.of(actors.createClient(OpenCalls.get(system)));
+      LedgerFinder.Ledgers known =
+          new LedgerFinder.Ledgers(
+              peer.state().directory().ledgers(), peer.state()::group, actors::leaderOf);
+      finder =
+          Optional.of(
+              new LedgerFinder(
+                  guardian,
+                  shards,
+                  known,
+                  it -> actors.updateLeader(it.ledger(), it.leader(), it.term())));
       actors.start(guardian, ledgers.get(), worker, executions, sessions, onStarted);
     }
   }
@@ -184,6 +202,7 @@ final class TaskService {
     Tasks tasks =
         new MeshTasks(
             ledgers.orElseThrow(), this::askNearestReplica, sessions, handlers, settings.tasks());
+    shards.keepAlive(EntityType.HASH).onHostedChange(actors::updateShards);
     schedules.start(tasks);
     tasks.handle(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
     if (!settings.tasks().notifications().hosts().isEmpty()) {

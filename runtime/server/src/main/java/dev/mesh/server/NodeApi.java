@@ -213,7 +213,12 @@ final class NodeApi implements MeshApi {
                 .diagnose()
                 .thenApply(PbftOverview.of(mesh)::addTo)
                 .thenApply(it -> it.with(clockWarnings(mesh)))
+                .thenApply(it -> it.with(shardWarnings(mesh)))
                 .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups));
+  }
+
+  private static List<Finding> shardWarnings(Mesh mesh) {
+    return dev.mesh.peer.Peer.get(mesh.system()).shards().obstacle().stream().toList();
   }
 
   private static List<Finding> clockWarnings(Mesh mesh) {

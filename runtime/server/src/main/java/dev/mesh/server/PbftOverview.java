@@ -56,7 +56,8 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
         isDegraded ? Diagnosis.Status.DEGRADED : mesh.status(),
         problems,
         warnings,
-        mesh.stopRisk().or(() -> risk));
+        mesh.stopRisk().or(() -> risk),
+        mesh.shards());
   }
 
   private static Optional<Finding> divergence(PbftGroup group) {

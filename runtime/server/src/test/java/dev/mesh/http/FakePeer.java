@@ -17,6 +17,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.task.Task;
@@ -246,12 +247,18 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
     }
     Diagnosis diagnosis =
         mode == PeerMode.NORMAL
-            ? new Diagnosis(Diagnosis.Status.HEALTHY, List.of(), List.of(), Optional.empty())
+            ? new Diagnosis(
+                Diagnosis.Status.HEALTHY,
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Map.of(new PeerId("fake"), Map.of("hash", 128, "ledgers", 1, "schedules", 16)))
             : new Diagnosis(
                 Diagnosis.Status.NO_QUORUM,
                 List.of(new Diagnosis.Finding("other does not answer", "start it")),
                 List.of(new Diagnosis.Finding("the disk of fake is 90% full", "make room")),
-                Optional.of("1 of 2 peers are up"));
+                Optional.of("1 of 2 peers are up"),
+                Map.of());
     return mode == PeerMode.STARTING
         ? Optional.empty()
         : Optional.of(CompletableFuture.completedStage(diagnosis));

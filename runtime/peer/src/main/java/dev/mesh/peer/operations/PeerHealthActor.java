@@ -1,6 +1,7 @@
 package dev.mesh.peer.operations;
 
 import dev.mesh.groups.link.EventLoop;
+import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.persistence.store.Store;
@@ -15,7 +16,9 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -36,6 +39,7 @@ public final class PeerHealthActor {
 
   private final PeerState state;
   private final Store store;
+  private final Shards shards;
 
   private final Optional<PeerKeys> keys;
   private Optional<LeaderLoad> load = Optional.empty();
@@ -45,10 +49,11 @@ public final class PeerHealthActor {
     NOW
   }
 
-  private PeerHealthActor(PeerState state, Store store, Optional<PeerKeys> keys) {
+  private PeerHealthActor(PeerState state, Store store, Optional<PeerKeys> keys, Shards shards) {
     this.keys = keys;
     this.state = state;
     this.store = store;
+    this.shards = shards;
   }
 
   /** A question from any peer, this one included. */
@@ -57,11 +62,12 @@ public final class PeerHealthActor {
   record Answer(PeerId peer, PeerCheck check) implements WireMessage {}
 
   /** Creates the actor. It reads the disk's free space, so its dispatcher must allow blocking. */
-  public static Behavior<Ask> create(PeerState state, Store store, Optional<PeerKeys> keys) {
+  public static Behavior<Ask> create(
+      PeerState state, Store store, Optional<PeerKeys> keys, Shards shards) {
     return Behaviors.setup(
             context -> {
               CompletableFuture<EventLoop> loop = EventLoop.of(context.getSystem());
-              PeerHealthActor actor = new PeerHealthActor(state, store, keys);
+              PeerHealthActor actor = new PeerHealthActor(state, store, keys, shards);
               return Behaviors.withTimers(
                   timers -> {
                     timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
@@ -92,7 +98,9 @@ public final class PeerHealthActor {
     slowDisk().ifPresent(warnings::add);
     busyLeader.ifPresent(warnings::add);
     keys.ifPresent(it -> warnings.addAll(it.warnings(state.self(), Instant.now())));
-    return new PeerCheck(trouble(), warnings);
+    Map<String, Integer> counts = new HashMap<>();
+    shards.hosted().forEach((type, numbers) -> counts.put(type, numbers.size()));
+    return new PeerCheck(trouble(), warnings, counts);
   }
 
   private Optional<Finding> trouble() {

@@ -36,7 +36,8 @@ final class StoppedReplicas {
         isDegraded ? Diagnosis.Status.DEGRADED : mesh.status(),
         problems,
         mesh.warnings(),
-        mesh.stopRisk());
+        mesh.stopRisk(),
+        mesh.shards());
   }
 
   private static Finding finding(PeerId peer, List<Stop> stops) {

@@ -9,7 +9,7 @@ public final class Entities<M> {
   private final EntityType<M> type;
   private final Consumer<ShardKeeper.Command> keeper;
   private volatile Set<Integer> hosted = Set.of();
-  private volatile Runnable listener = () -> {};
+  private volatile Consumer<Set<Integer>> listener = numbers -> {};
 
   Entities(EntityType<M> type, Consumer<ShardKeeper.Command> keeper) {
     this.type = type;
@@ -34,15 +34,16 @@ public final class Entities<M> {
     return hosted;
   }
 
-  /** Sets the listener that is called after {@link #hosted} has changed. It must not block. */
-  public void onHostedChange(Runnable next) {
+  /** Calls a listener with {@link #hosted}, now and after each change. It must not block. */
+  public synchronized void onHostedChange(Consumer<Set<Integer>> next) {
     listener = next;
+    next.accept(hosted);
   }
 
-  void updateHosted(Set<Integer> numbers) {
+  synchronized void updateHosted(Set<Integer> numbers) {
     if (!numbers.equals(hosted)) {
       hosted = Set.copyOf(numbers);
-      listener.run();
+      listener.accept(hosted);
     }
   }
 }

@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 
 /**
  * The leader of each ledger, as far as one actor knows it. The actor learns a leader from this
- * peer's replica, from the leader's announcement, or by trying the ledger's members in turn. Used
- * only by that actor.
+ * peer's replica, from the leader's announcement, or from the ledger's sharded entity. The entity
+ * may be on a dead peer, so the actor also tries the ledger's members in turn. Used only by that
+ * actor.
  */
 final class Leaders {
   private final TaskActors.Environment peer;
@@ -72,6 +73,9 @@ final class Leaders {
       }
       List<PeerId> members = directory.groups().get(groups.get(ledger)).members().voters();
       if (known.get(ledger).seek(peer.self(), members, live)) {
+        if (!members.contains(peer.self())) {
+          peer.locate().accept(ledger);
+        }
         introduce.accept(ledger);
       }
     }

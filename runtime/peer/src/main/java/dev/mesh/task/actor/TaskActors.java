@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -45,6 +46,8 @@ public final class TaskActors {
    * @param replica returns the status of this peer's replica of a group
    * @param present returns the live, failed and stopped workers
    * @param readOnly returns the reason why this peer refuses writes now, if it does
+   * @param locate asks the sharded entity of a ledger for its leader; the answer goes to {@link
+   *     #updateLeader}
    */
   public record Environment(
       PeerId self,
@@ -53,7 +56,8 @@ public final class TaskActors {
       Function<GroupId, Optional<GroupStatus>> replica,
       Supplier<WorkerLiveness> present,
       Supplier<Optional<String>> readOnly,
-      Placement placement) {
+      Placement placement,
+      IntConsumer locate) {
     int ledgers() {
       return directory.get().ledgers().size();
     }
@@ -160,6 +164,11 @@ public final class TaskActors {
     router.deliver(new TaskMessage.Received(leader, ledger, new TaskFrame.Leading(term, false)));
   }
 
+  /** Returns the leader of a ledger in the latest term that this peer has heard of. */
+  public Optional<PeerId> leaderOf(int ledger) {
+    return router.leaderOf(ledger);
+  }
+
   /** Gives the auctions the current hash ring. Call this method when peers have joined or left. */
   public void updateRing() {
     router.tellAuctions(AuctionActor.RingChanged.NOW);
@@ -176,6 +185,11 @@ public final class TaskActors {
   /** Updates the worker's standing bid, see {@link dev.mesh.protocols.tasks.Worker#offer}. */
   public void offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
     router.tellWorker(new WorkerActor.Offer(kinds, capabilities, open, resources));
+  }
+
+  /** Names the shards of hash placement that this peer hosts in the worker's standing bid. */
+  public void updateShards(Set<Integer> hosted) {
+    router.tellWorker(new WorkerActor.Hosts(hosted));
   }
 
   /** Gives all open tasks back to the ledgers, because this peer stops. */

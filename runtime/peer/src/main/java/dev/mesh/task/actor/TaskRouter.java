@@ -16,8 +16,11 @@ final class TaskRouter {
   /** The actors that talk to the leaders of all ledgers. */
   private record Callers(ActorRef<TaskMessage> worker, ActorRef<TaskMessage> calls) {}
 
+  private record Leader(PeerId peer, long term) {}
+
   private final TaskActors.Environment peer;
   private final Map<Integer, ActorRef<TaskMessage>> auctions = new ConcurrentHashMap<>();
+  private final Map<Integer, Leader> leaders = new ConcurrentHashMap<>();
   private volatile Optional<Callers> callers = Optional.empty();
 
   TaskRouter(TaskActors.Environment peer) {
@@ -34,6 +37,10 @@ final class TaskRouter {
 
   void removeAuction(int ledger) {
     auctions.remove(ledger);
+  }
+
+  Optional<PeerId> leaderOf(int ledger) {
+    return Optional.ofNullable(leaders.get(ledger)).map(Leader::peer);
   }
 
   void tellWorker(TaskMessage message) {
@@ -59,6 +66,12 @@ final class TaskRouter {
 
   void deliver(TaskMessage.Received message) {
     TaskFrame frame = message.frame();
+    if (frame instanceof TaskFrame.Leading it) {
+      leaders.merge(
+          message.ledger(),
+          new Leader(message.sender(), it.term()),
+          (known, next) -> next.term() < known.term() ? known : next);
+    }
     if (frame instanceof TaskFrame.Answers) {
       tellCalls(message);
     } else if (frame instanceof TaskFrame.Work) {

@@ -22,6 +22,9 @@ final class WorkerActor extends BatchingActor {
   record Offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources)
       implements TaskMessage {}
 
+  /** Updates the shards that the standing bid names. */
+  record Hosts(Set<Integer> shards) implements TaskMessage {}
+
   enum Command implements TaskMessage {
     /** Gives all open tasks back to the ledgers, because this peer stops. */
     GIVE_BACK,
@@ -71,6 +74,8 @@ final class WorkerActor extends BatchingActor {
       receive(it);
     } else if (message instanceof Offer it) {
       worker.offer(it.kinds(), it.capabilities(), it.open(), it.resources());
+    } else if (message instanceof Hosts it) {
+      worker.updateShards(it.shards());
     } else if (message == Command.GIVE_BACK) {
       runs.drain();
       worker.giveBack().forEach(executions::stop);

@@ -10,6 +10,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.GroupCheck;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -45,7 +46,7 @@ class HealthCheckTest {
     assertEquals(Set.of(), HealthCheck.check(group).upToDate());
 
     Diagnosis healthy =
-        new Diagnosis(Diagnosis.Status.HEALTHY, List.of(), List.of(), Optional.empty());
+        new Diagnosis(Diagnosis.Status.HEALTHY, List.of(), List.of(), Optional.empty(), Map.of());
     Diagnosis found = StoppedReplicas.addTo(healthy, List.of(group));
     assertEquals(Diagnosis.Status.DEGRADED, found.status());
     assertEquals(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.events.PeerMode;
+import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerUpdate.ConditionChanged;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.serialization.MeshSerializer;
@@ -15,6 +16,7 @@ import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -50,7 +52,7 @@ class PeerHealthActorTest {
   @Test
   void reportsWhyAPeerTakesNoWork() {
     ActorRef<PeerHealthActor.Ask> actor =
-        kit.spawn(PeerHealthActor.create(updates.state(), store, Optional.empty()));
+        kit.spawn(PeerHealthActor.create(updates.state(), store, Optional.empty(), new Shards()));
     assertTrue(trouble(actor).orElseThrow().what().startsWith("self is starting"));
     updates.publish(
         new ConditionChanged(PeerMode.READ_ONLY, "only 1 of 3 registered peers are in reach"));
@@ -63,7 +65,9 @@ class PeerHealthActorTest {
   void answersSurviveSerialization() throws Exception {
     PeerHealthActor.Answer answer =
         new PeerHealthActor.Answer(
-            SELF, new PeerCheck(Optional.of(new Finding("what", "remedy")), List.of()));
+            SELF,
+            new PeerCheck(
+                Optional.of(new Finding("what", "remedy")), List.of(), Map.of("hash", 43)));
     Serialization serialization = SerializationExtension.get(Adapter.toClassic(kit.system()));
     MeshSerializer serializer = (MeshSerializer) serialization.serializerFor(answer.getClass());
     byte[] bytes = serializer.toBinary(answer);

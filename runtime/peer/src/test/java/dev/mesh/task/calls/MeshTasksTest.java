@@ -309,6 +309,7 @@ class MeshTasksTest {
             null,
             null,
             () -> Optional.of("this peer is read-only"),
+            null,
             null);
     TaskSettings settings = TaskSettings.of(app.system().settings().config());
     ReplicatedLog log = ReplicatedLogExtension.get(app.system()).log();

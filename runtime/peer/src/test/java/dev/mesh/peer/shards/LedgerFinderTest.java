@@ -1,0 +1,57 @@
+package dev.mesh.peer.shards;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+
+import dev.mesh.MeshOfOne;
+import dev.mesh.peer.Peer;
+import dev.mesh.peer.shards.LedgerFinder.Locate;
+import dev.mesh.peer.shards.LedgerFinder.Location;
+import dev.mesh.peer.state.PeerState;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LedgerFinderTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @TempDir Path folder;
+
+  @Test
+  void theEntityOfALedgerNamesItsLeaderAndDelaysNoStop() {
+    try (MeshOfOne app = MeshOfOne.start(folder, "mesh.replication.ledgers = 2")) {
+      Peer peer = Peer.get(app.mesh().system());
+      await()
+          .atMost(PATIENCE)
+          .until(() -> Set.of(0, 1).equals(peer.shards().hosted().get("ledgers")));
+
+      Location found =
+          ClusterSharding.get(app.system())
+              .entityRefFor(EntityTypeKey.create(Locate.class, "dev.mesh.ledgers"), "1")
+              .<Location>ask(Locate::new, PATIENCE)
+              .toCompletableFuture()
+              .join();
+
+      PeerState state = peer.state();
+      long term = state.group(state.directory().ledgers().get(1)).orElseThrow().term();
+      assertEquals(new Location(1, state.self(), term), found);
+      Serialization wire = SerializationExtension.get(app.system());
+      assertEquals(
+          found,
+          wire.deserialize(
+                  wire.serialize(found).get(),
+                  wire.findSerializerFor(found).identifier(),
+                  Location.class.getName())
+              .get());
+      // A phase of the shutdown that waits in vain for sharding takes 10 s.
+      assertTimeout(Duration.ofSeconds(8), app::close);
+    }
+  }
+}
