@@ -31,10 +31,15 @@ public sealed interface Call {
         || (this instanceof Claim claim && claim.waitMillis() > 0);
   }
 
+  /** Returns whether a task in the answer has its payload. */
+  default boolean withPayload() {
+    return false;
+  }
+
   /** Returns the call to repeat when {@code millis} of its wait have passed without an answer. */
   default Call afterWaiting(long millis) {
     if (this instanceof Get it && it.waitMillis() != Get.UNTIL_END) {
-      return new Get(it.number(), it.id(), Math.max(0, it.waitMillis() - millis));
+      return new Get(it.number(), it.id(), Math.max(0, it.waitMillis() - millis), it.withPayload());
     } else if (this instanceof GetGroup it) {
       return new GetGroup(it.number(), it.group(), Math.max(0, it.waitMillis() - millis));
     } else if (this instanceof Claim it) {
@@ -53,11 +58,18 @@ public sealed interface Call {
 
   /**
    * Asks for the state of a task. The ledger answers when the task has ended, or after {@code
-   * waitMillis}. Only the answer to this call has the task's payload.
+   * waitMillis}.
+   *
+   * @param withPayload whether the answer has the task's payload. No other answer has it
    */
-  record Get(long number, String id, long waitMillis) implements Call {
+  record Get(long number, String id, long waitMillis, boolean withPayload) implements Call {
     /** A wait without a limit: about 300 years. */
     public static final long UNTIL_END = Long.MAX_VALUE / 1_000_000;
+
+    /** Asks for a task with its payload. */
+    public Get(long number, String id, long waitMillis) {
+      this(number, id, waitMillis, true);
+    }
   }
 
   record Cancel(long number, String id) implements Call {}

@@ -206,7 +206,7 @@ public final class LedgerCalls {
       open.taken = true;
       landed(open);
       String id = ((Call.Submit) open.call).id();
-      open.call = new Call.Get(open.call.number(), id, Call.Get.UNTIL_END);
+      open.call = new Call.Get(open.call.number(), id, Call.Get.UNTIL_END, false);
     }
   }
 

@@ -102,7 +102,7 @@ final class PredecessorChecks {
     long number = numbers.getAsLong();
     task.awaited.put(number, id);
     questions.put(number, task);
-    ledgers.get(ledgerOf(id)).add(new Call.Get(number, id, 0));
+    ledgers.get(ledgerOf(id)).add(new Call.Get(number, id, 0, false));
   }
 
   /**

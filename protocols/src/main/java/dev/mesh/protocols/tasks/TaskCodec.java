@@ -69,7 +69,7 @@ public final class TaskCodec {
       it.content().writeTo(out);
       out.flag(it.untilEnd());
     } else if (call instanceof Call.Get it) {
-      out.u8(GET).i64(it.number()).text(it.id()).i64(it.waitMillis());
+      out.u8(GET).i64(it.number()).text(it.id()).i64(it.waitMillis()).flag(it.withPayload());
     } else if (call instanceof Call.Cancel it) {
       out.u8(CANCEL).i64(it.number()).text(it.id());
     } else if (call instanceof Call.Retry it) {
@@ -116,7 +116,7 @@ public final class TaskCodec {
         String id = in.text();
         yield new Call.Submit(number, id, TaskContent.readFrom(in), in.flag());
       }
-      case GET -> new Call.Get(number, in.text(), in.i64());
+      case GET -> new Call.Get(number, in.text(), in.i64(), in.flag());
       case CANCEL -> new Call.Cancel(number, in.text());
       case RETRY -> new Call.Retry(number, in.text());
       case LIST -> new Call.ListTasks(number, QueryCodec.readFilter(in));

@@ -6,6 +6,7 @@ import dev.mesh.protocols.PeerId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -90,6 +91,15 @@ public interface Tasks {
   CompletionStage<TaskView> await(String id, Duration wait);
 
   /**
+   * Returns a task like {@link #await}, together with its payload and its times.
+   *
+   * @param wait the longest wait for the end of the task; zero for the present state
+   */
+  default CompletionStage<TaskDetails> describe(String id, Duration wait) {
+    return unsupported("describe");
+  }
+
+  /**
    * Cancels a task unless it has ended, and returns its new state. A running handler is
    * interrupted, and its result is refused.
    */
@@ -123,9 +133,23 @@ public interface Tasks {
 
   /**
    * Returns tasks in the order of their ids, without results and histories. A peer that reaches no
-   * majority returns only the tasks that it has a copy of.
+   * majority returns only the tasks that it has a copy of. {@link #search} also says whether there
+   * are more tasks than the limit.
    */
   CompletionStage<List<TaskView>> list(Query query);
+
+  /** Returns a page of the tasks that match, like {@link #list}, and a cursor if there are more. */
+  default CompletionStage<TaskPage> search(TaskSearch search) {
+    return unsupported("search");
+  }
+
+  /**
+   * Returns the numbers of tasks by kind and state. The ledgers keep these numbers, so the call is
+   * as fast with millions of tasks as with none. Fails unless the leaders of all ledgers answer.
+   */
+  default CompletionStage<TaskCounts> counts() {
+    return unsupported("counts");
+  }
 
   /**
    * Returns the number of tasks in a group. Fails with {@code NOT_FOUND} if the mesh keeps no task
@@ -153,6 +177,11 @@ public interface Tasks {
 
   /** Returns the paused kinds. */
   CompletionStage<List<String>> paused();
+
+  private <T> CompletionStage<T> unsupported(String method) {
+    return CompletableFuture.failedStage(
+        new UnsupportedOperationException(getClass().getName() + " does not implement " + method));
+  }
 
   /**
    * A task that the mesh has accepted.

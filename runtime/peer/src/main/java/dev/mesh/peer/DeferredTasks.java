@@ -5,9 +5,13 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskResult;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
@@ -162,6 +166,21 @@ public final class DeferredTasks implements Tasks {
   @Override
   public CompletionStage<List<TaskView>> list(Query query) {
     return whenReady(tasks -> tasks.list(query));
+  }
+
+  @Override
+  public CompletionStage<TaskDetails> describe(String id, Duration wait) {
+    return whenReady(tasks -> tasks.describe(id, wait));
+  }
+
+  @Override
+  public CompletionStage<TaskPage> search(TaskSearch search) {
+    return whenReady(tasks -> tasks.search(search));
+  }
+
+  @Override
+  public CompletionStage<TaskCounts> counts() {
+    return whenReady(Tasks::counts);
   }
 
   @Override

@@ -5,9 +5,13 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskResult;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -34,6 +38,10 @@ import java.util.stream.Stream;
  * kind; a task of an unknown kind stays queued. {@link #failWith} makes calls fail.
  */
 public final class FakeTasks implements Tasks {
+  private static final TaskCounts.Period DAY =
+      new TaskCounts.Period(Duration.ofDays(1), Duration.ofDays(1));
+  public static final TaskCounts.Retention RETENTION = new TaskCounts.Retention(DAY, DAY, DAY);
+
   private final Map<String, Function<Task, Bytes>> kinds;
   private final Map<String, Task> tasks = new ConcurrentSkipListMap<>();
   private final Map<String, TaskView> views = new ConcurrentSkipListMap<>();
@@ -43,6 +51,8 @@ public final class FakeTasks implements Tasks {
   private final AtomicInteger failures = new AtomicInteger();
   private volatile TasksException failure;
   private volatile boolean stale;
+  private volatile CompletionStage<TaskCounts> counts =
+      CompletableFuture.completedStage(new TaskCounts(List.of(), RETENTION));
   private volatile Duration waited = Duration.ZERO;
 
   /**
@@ -229,16 +239,59 @@ public final class FakeTasks implements Tasks {
 
   @Override
   public CompletionStage<List<TaskView>> list(Query query) {
+    return call(() -> matching(query).limit(query.limit()).toList());
+  }
+
+  private Stream<TaskView> matching(Query query) {
+    return query
+        .group()
+        .map(this::inGroup)
+        .orElseGet(() -> views.values().stream())
+        .filter(view -> query.status().map(view.status()::equals).orElse(true))
+        .filter(view -> query.after().map(id -> view.id().compareTo(id) > 0).orElse(true));
+  }
+
+  @Override
+  public CompletionStage<TaskDetails> describe(String id, Duration wait) {
+    return (wait.isZero() ? get(id) : await(id, wait))
+        .thenApply(view -> details(view, Optional.of(tasks.get(id).payload())));
+  }
+
+  /** Lists in the order of the ids, whatever the search asks for. */
+  @Override
+  public CompletionStage<TaskPage> search(TaskSearch search) {
     return call(
-        () ->
-            query
-                .group()
-                .map(this::inGroup)
-                .orElseGet(() -> views.values().stream())
-                .filter(view -> query.status().map(view.status()::equals).orElse(true))
-                .filter(view -> query.after().map(id -> view.id().compareTo(id) > 0).orElse(true))
-                .limit(query.limit())
-                .toList());
+        () -> {
+          List<TaskDetails> all =
+              matching(new Query(search.status(), search.limit(), search.after(), search.group()))
+                  .filter(view -> search.kind().map(view.kind()::equals).orElse(true))
+                  .map(view -> details(view, Optional.empty()))
+                  .toList();
+          int limit = search.limit();
+          return all.size() <= limit
+              ? new TaskPage(all, Optional.empty())
+              : new TaskPage(all.subList(0, limit), Optional.of(all.get(limit - 1).view().id()));
+        });
+  }
+
+  private TaskDetails details(TaskView view, Optional<Bytes> payload) {
+    Task task = tasks.get(view.id());
+    Optional<Instant> end = Optional.of(Instant.EPOCH).filter(any -> view.status().terminal());
+    TaskDetails.Times times =
+        new TaskDetails.Times(
+            Instant.EPOCH, task.timing().notBefore(), task.timing().deadline(), end, end);
+    return new TaskDetails(
+        view, times, task.relations().group(), task.relations().after(), payload);
+  }
+
+  /** Sets the answer of {@link #counts()}, which does not follow from the submitted tasks. */
+  public void answerCounts(CompletionStage<TaskCounts> answer) {
+    counts = answer;
+  }
+
+  @Override
+  public CompletionStage<TaskCounts> counts() {
+    return counts;
   }
 
   @Override

@@ -40,7 +40,7 @@ final class Waiters {
         .anyMatch(known -> known.caller().equals(caller) && known.call() == call.number())) {
       return false;
     }
-    return all.add(new Waiter(caller, call.number(), existing, call instanceof Call.Get, until));
+    return all.add(new Waiter(caller, call.number(), existing, call.withPayload(), until));
   }
 
   /** Answers all calls that wait for a task. */

@@ -43,8 +43,7 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
 
   /** Returns the answer with a task that the ledger had before the call. */
   public static Answer found(Call call, TaskView task) {
-    return new Answer.Found(
-        call.number(), call instanceof Call.Get ? task : task.withoutPayload(), true);
+    return new Answer.Found(call.number(), call.withPayload() ? task : task.withoutPayload(), true);
   }
 
   private static Answer ended(Call call, TaskRecord task) {

@@ -11,9 +11,13 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskResult;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -35,8 +39,8 @@ import java.util.function.Function;
 
 /**
  * Implements {@link Tasks} with calls to the mesh's ledgers. A call about one task goes to the
- * ledger of its id. {@link TaskReads}, {@link GroupCalls}, {@link PausedKinds} and {@link
- * MeshClaims} have the calls that concern all ledgers.
+ * ledger of its id. {@link TaskReads}, {@link KindCounts}, {@link GroupCalls}, {@link PausedKinds}
+ * and {@link MeshClaims} have the calls that concern all ledgers.
  */
 public final class MeshTasks implements Tasks {
   /** The most tasks that {@link #enqueueAll} submits at once. */
@@ -54,6 +58,7 @@ public final class MeshTasks implements Tasks {
   private final LedgerClient ledgers;
   private final Handlers handlers;
   private final TaskReads reads;
+  private final KindCounts counts;
   private final GroupCalls groups;
   private final PausedKinds pausedKinds;
   private final TaskClaims claims;
@@ -72,6 +77,7 @@ public final class MeshTasks implements Tasks {
     this.ledgers = ledgers;
     this.handlers = handlers;
     this.reads = new TaskReads(ledgers, nearestReplica);
+    this.counts = new KindCounts(ledgers, settings.ledger());
     this.groups = new GroupCalls(ledgers);
     this.pausedKinds = new PausedKinds(ledgers);
     this.maxPayload = settings.maxPayload();
@@ -238,6 +244,21 @@ public final class MeshTasks implements Tasks {
   @Override
   public CompletionStage<List<TaskView>> list(Query query) {
     return reads.list(query);
+  }
+
+  @Override
+  public CompletionStage<TaskDetails> describe(String id, Duration wait) {
+    return reads.describe(id, wait);
+  }
+
+  @Override
+  public CompletionStage<TaskPage> search(TaskSearch search) {
+    return reads.search(search);
+  }
+
+  @Override
+  public CompletionStage<TaskCounts> counts() {
+    return counts.get();
   }
 
   // ---- changing

@@ -6,8 +6,12 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ListKey;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks.Query;
 import dev.mesh.task.TasksException;
@@ -21,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Reads and lists tasks. The leaders of the ledgers answer. While this peer reaches no majority,
@@ -38,44 +43,92 @@ final class TaskReads {
 
   /** Returns a task when it has ended, or after {@code wait}. */
   CompletionStage<TaskView> get(String id, Duration wait) {
+    return find(id, wait, false, (task, isStale) -> marked(TaskViews.of(task, true), isStale));
+  }
+
+  /** Returns a task like {@link #get}, with its payload and times. */
+  CompletionStage<TaskDetails> describe(String id, Duration wait) {
+    return find(
+        id,
+        wait,
+        true,
+        (task, isStale) ->
+            TaskViews.details(
+                task, marked(TaskViews.of(task, true), isStale), TaskViews.payload(task)));
+  }
+
+  /**
+   * @param convert gets the task, and whether it is stale
+   */
+  private <T> CompletionStage<T> find(
+      String id,
+      Duration wait,
+      boolean withPayload,
+      BiFunction<Answer.TaskView, Boolean, T> convert) {
     int ledger = ledgers.ledgerOf(Task.checkId(id));
     Optional<String> readOnly = ledgers.readOnly();
-    return readOnly.isPresent()
-        ? getStale(ledger, id, readOnly.get())
-        : ledgers
-            .open(
-                ledger,
-                number -> new Call.Get(number, id, wait.toMillis()),
-                Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT)))
-            .thenApply(TaskViews::found);
+    if (readOnly.isPresent()) {
+      return getStale(ledger, new Call.Get(0, id, 0, withPayload), readOnly.get())
+          .thenApply(task -> convert.apply(task, true));
+    }
+    return ledgers
+        .open(
+            ledger,
+            number -> new Call.Get(number, id, wait.toMillis(), withPayload),
+            Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT)))
+        .thenApply(it -> convert.apply(((Answer.Found) LedgerClient.accepted(it)).task(), false));
   }
 
   /** Reads a task from the nearest replica. A task that the replica lacks may still exist. */
-  private CompletionStage<TaskView> getStale(int ledger, String id, String why) {
-    return askReplica(ledger, new Call.Get(0, id, 0))
+  private CompletionStage<Answer.TaskView> getStale(int ledger, Call.Get call, String why) {
+    return askReplica(ledger, call)
         .handle(
             (answer, failure) -> {
               if (answer instanceof Answer.Refused it && it.reason() == Answer.Reason.GONE) {
                 throw LedgerClient.exception(it);
               } else if (answer instanceof Answer.Found found) {
-                return TaskViews.of(found.task(), true).asStale();
+                return found.task();
               }
               throw new TasksException(
                   Code.READ_ONLY,
-                  why + "; this peer has no copy of task '" + id + "' either: ask another peer");
+                  "%s; this peer has no copy of task '%s' either: ask another peer"
+                      .formatted(why, call.id()));
             });
   }
 
-  CompletionStage<List<TaskView>> list(Query query) {
-    return list(query, new ArrayList<>());
+  private static TaskView marked(TaskView view, boolean isStale) {
+    return isStale ? view.asStale() : view;
   }
 
-  /** Adds the next tasks to {@code found}. A long list takes several answers. */
-  private CompletionStage<List<TaskView>> list(Query query, List<TaskView> found) {
+  CompletionStage<List<TaskView>> list(Query query) {
     Call.Filter filter =
         new Call.Filter(
             query.status().map(TaskViews::phase), query.limit(), query.after(), query.group());
-    boolean stale = ledgers.readOnly().isPresent();
+    return list(filter, new ArrayList<>())
+        .thenApply(
+            found ->
+                found.stream()
+                    .map(TaskDetails::view)
+                    .collect(Collectors.toCollection(ArrayList::new)));
+  }
+
+  /** Asks for one task more than the limit, which shows whether the list goes on. */
+  CompletionStage<TaskPage> search(TaskSearch search) {
+    int limit = search.limit();
+    return list(ListCursor.filter(search, limit + 1), new ArrayList<>())
+        .thenApply(
+            found -> {
+              if (found.size() <= limit) {
+                return new TaskPage(found, Optional.empty());
+              }
+              String next = ListCursor.write(key(found.get(limit - 1)), search);
+              return new TaskPage(found.subList(0, limit), Optional.of(next));
+            });
+  }
+
+  /** Adds the next tasks to {@code found}. A long list takes several answers. */
+  private CompletionStage<List<TaskDetails>> list(Call.Filter filter, List<TaskDetails> found) {
+    boolean isStale = ledgers.readOnly().isPresent();
     return askAll(number -> new Call.ListTasks(number, filter))
         .thenApply(
             parts ->
@@ -83,16 +136,18 @@ final class TaskReads {
         .thenCompose(
             part -> {
               for (Answer.TaskView task : part.tasks()) {
-                TaskView view = TaskViews.of(task, false);
-                found.add(stale ? view.asStale() : view);
+                TaskView view = marked(TaskViews.of(task, false), isStale);
+                found.add(TaskViews.details(task, view, Optional.empty()));
               }
-              if (!part.isCut()) {
-                return CompletableFuture.completedStage(found);
-              }
-              Optional<String> last = Optional.of(found.get(found.size() - 1).id());
-              int rest = query.limit() - part.tasks().size();
-              return list(new Query(query.status(), rest, last, query.group()), found);
+              int rest = filter.limit() - part.tasks().size();
+              return part.isCut()
+                  ? list(filter.following(key(found.get(found.size() - 1)), rest), found)
+                  : CompletableFuture.completedStage(found);
             });
+  }
+
+  private static ListKey key(TaskDetails task) {
+    return new ListKey(task.times().submitted().toEpochMilli(), task.view().id());
   }
 
   /** Sends a call that changes nothing to every ledger. Fails unless all of them answer. */

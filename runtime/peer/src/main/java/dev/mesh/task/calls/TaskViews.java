@@ -1,19 +1,24 @@
 package dev.mesh.task.calls;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Note;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TaskView.Attempt;
 import dev.mesh.task.TaskView.Output;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.service.VerifiedTask;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +61,38 @@ final class TaskViews {
         false);
   }
 
+  static TaskDetails details(Answer.TaskView task, TaskView view, Optional<Bytes> payload) {
+    TaskRecord record = task.record();
+    TaskSpec spec = record.content().readSpec();
+    TaskDetails.Times times =
+        new TaskDetails.Times(
+            Instant.ofEpochMilli(record.submittedAt()),
+            time(spec.notBefore()),
+            time(spec.deadline()),
+            time(startedAt(task)),
+            record.end().map(it -> Instant.ofEpochMilli(it.at())));
+    return new TaskDetails(view, times, spec.group(), spec.after().tasks(), payload);
+  }
+
+  /** Converts a time of the ledger, which writes "never" as 0 or as the highest number. */
+  private static Optional<Instant> time(long millis) {
+    return millis == 0 || millis == Long.MAX_VALUE
+        ? Optional.empty()
+        : Optional.of(Instant.ofEpochMilli(millis));
+  }
+
+  private static long startedAt(Answer.TaskView view) {
+    return view.record().end().map(End::startedAt).orElse(view.startedAt());
+  }
+
+  /** Returns the payload that the user has submitted; empty if the ledger has dropped it. */
+  static Optional<Bytes> payload(Answer.TaskView task) {
+    TaskContent content = task.record().content();
+    return Optional.of(content.payload())
+        .filter(any -> content.hasPayload())
+        .map(it -> content.readKind().equals(VerifiedTask.KIND) ? VerifiedTask.unwrap(it) : it);
+  }
+
   /** Returns the task in an answer, or throws if the answer is a refusal. */
   static TaskView found(Answer answer) {
     return of(((Answer.Found) LedgerClient.accepted(answer)).task(), true);
@@ -81,7 +118,7 @@ final class TaskViews {
     Optional<PeerId> peer = task.award().map(it -> it.worker().peer());
     int attempt = task.award().map(Award::attempt).orElse(0);
     award.ifPresent(it -> all.add(entry(it.at(), TaskStatus.AWARDED, peer, attempt, "")));
-    long startedAt = task.end().map(End::startedAt).orElse(view.startedAt());
+    long startedAt = startedAt(view);
     if (startedAt > 0) {
       all.add(entry(startedAt, TaskStatus.RUNNING, peer, attempt, ""));
     }

@@ -52,8 +52,21 @@ public record VerifiedTask(Terms terms, Bytes payload) {
   }
 
   public static VerifiedTask of(TaskContext wrapped) {
-    BinaryReader in = new BinaryReader(Bytes.wrap(wrapped.payload()));
+    return read(Bytes.wrap(wrapped.payload()));
+  }
+
+  private static VerifiedTask read(Bytes wrapped) {
+    BinaryReader in = new BinaryReader(wrapped);
     return new VerifiedTask(JsonValues.read(in.bytes(), Terms.class), in.bytes());
+  }
+
+  /** Returns the payload of the original task, or the argument if {@link #wrap} did not make it. */
+  public static Bytes unwrap(Bytes payload) {
+    try {
+      return read(payload).payload();
+    } catch (BinaryReader.MalformedException | IllegalArgumentException e) {
+      return payload;
+    }
   }
 
   public Agreement agreement() {

@@ -13,11 +13,17 @@ import dev.mesh.peer.Peer;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskGroup;
+import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskResult;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -174,7 +180,7 @@ class MeshTasksTest {
                 List.of(
                     Task.of("echo").id("taken").payload("x"),
                     Task.of("echo").id("taken").payload("other"),
-                    Task.of("echo").id("large").payload(new byte[200_000]),
+                    Task.of("echo").id("large").payload(new byte[300_000]),
                     Task.of("echo").id("fresh"))));
     assertTrue(outcomes.get(0).submitted().orElseThrow().existing());
     assertEquals(Code.CONFLICT, outcomes.get(1).refusal().orElseThrow().code());
@@ -253,6 +259,78 @@ class MeshTasksTest {
     List<TaskView> rest = get(tasks.list(new Tasks.Query(completed, 5, Optional.of("zlist-4"))));
     assertEquals(4, rest.size());
     assertTrue(rest.get(0).history().isEmpty());
+  }
+
+  @Test
+  void searchesByKindAndTimeInPages() throws Exception {
+    for (String id : List.of("seek-c", "seek-a", "seek-d", "seek-b")) {
+      get(tasks.enqueue(Task.of("sought").id(id)));
+      Instant submitted = get(tasks.describe(id, Duration.ZERO)).times().submitted();
+      await()
+          .pollInterval(Duration.ofMillis(2))
+          .until(() -> Instant.now().isAfter(submitted.plusMillis(2)));
+    }
+    TaskSearch sought = TaskSearch.all().kind("sought").limit(2);
+    TaskPage first = get(tasks.search(sought));
+    TaskPage second = get(tasks.search(sought.after(first.next().orElseThrow())));
+    assertEquals(List.of("seek-c", "seek-a"), ids(first));
+    assertEquals(List.of("seek-d", "seek-b"), ids(second));
+    assertEquals(Optional.empty(), second.next());
+    assertEquals(List.of("seek-b", "seek-d"), ids(get(tasks.search(sought.newestFirst()))));
+
+    Instant since = first.tasks().get(1).times().submitted();
+    Instant until = second.tasks().get(1).times().submitted();
+    assertEquals(
+        List.of("seek-a", "seek-d"), ids(get(tasks.search(sought.since(since).until(until)))));
+    assertThrows(InvalidTaskException.class, () -> tasks.search(sought.after("seek-a")));
+  }
+
+  private static List<String> ids(TaskPage page) {
+    return page.tasks().stream().map(task -> task.view().id()).toList();
+  }
+
+  @Test
+  void describesThePayloadUnlessItWasDropped() throws Exception {
+    String large = "x".repeat(5_000);
+    get(tasks.submit(Task.of("echo").id("shown-empty")));
+    get(tasks.submit(Task.of("echo").id("shown-dropped").payload(large)));
+    refusal(tasks.submit(Task.of("fail").id("shown-failed").payload(large)));
+    Instant later = Instant.parse("2100-01-01T00:00:00Z");
+    get(
+        tasks.enqueue(
+            Task.of("echo").id("shown-agree").payload("hi").agree(3, 2).notBefore(later)));
+
+    assertEquals(Optional.of(""), payload("shown-empty"));
+    assertEquals(Optional.empty(), payload("shown-dropped"));
+    assertEquals(Optional.of(large), payload("shown-failed"));
+    assertEquals(Optional.of("hi"), payload("shown-agree"));
+    TaskDetails.Times waiting = get(tasks.describe("shown-agree", Duration.ZERO)).times();
+    assertEquals(Optional.of(later), waiting.notBefore());
+    assertEquals(Optional.empty(), waiting.deadline().or(waiting::started).or(waiting::ended));
+    TaskDetails.Times ended = get(tasks.describe("shown-empty", Duration.ZERO)).times();
+    assertTrue(ended.started().isPresent() && ended.ended().isPresent(), ended::toString);
+  }
+
+  private static Optional<String> payload(String id) throws Exception {
+    return get(tasks.describe(id, Duration.ZERO)).payload().map(Bytes::asUtf8);
+  }
+
+  @Test
+  void countsMoreKindsThanFitIntoOneAnswer() throws Exception {
+    get(
+        tasks.enqueueAll(
+            IntStream.range(0, 1_100)
+                .mapToObj(i -> Task.of("counted-" + i).group("counted"))
+                .toList()));
+    get(tasks.cancelGroup("counted"));
+    get(tasks.enqueue(Task.of("counted-999")));
+
+    TaskCounts counts = get(tasks.counts());
+    List<TaskCounts.Kind> kinds =
+        counts.kinds().stream().filter(it -> it.name().startsWith("counted-")).toList();
+    assertEquals(1_100, kinds.size());
+    assertEquals(new TaskCounts.States(1, 0, 0, 0, 1, 0), kinds.get(1_099).states());
+    assertEquals(Duration.ofDays(14), counts.retention().failed().actual());
   }
 
   @Test

@@ -1,0 +1,41 @@
+package dev.mesh.task;
+
+import dev.mesh.protocols.Bytes;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The state of a task, together with its times and its input. Immutable.
+ *
+ * @param after the ids of the task's predecessors
+ * @param payload the payload as it was submitted. Empty in listings, and if the mesh has dropped
+ *     it: a task that ends without failing keeps a payload of at most 4 KiB
+ */
+public record TaskDetails(
+    TaskView view,
+    Times times,
+    Optional<String> group,
+    List<String> after,
+    Optional<Bytes> payload) {
+
+  public TaskDetails {
+    after = List.copyOf(after);
+  }
+
+  /**
+   * The times of a task.
+   *
+   * @param submitted when the mesh accepted the task, or when it was last retried by {@link
+   *     Tasks#retry}
+   * @param notBefore the earliest start that the submitter has set
+   * @param deadline the deadline that the submitter has set
+   * @param started the start of the attempt that runs now, or that has ended the task
+   */
+  public record Times(
+      Instant submitted,
+      Optional<Instant> notBefore,
+      Optional<Instant> deadline,
+      Optional<Instant> started,
+      Optional<Instant> ended) {}
+}

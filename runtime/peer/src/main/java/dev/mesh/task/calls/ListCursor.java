@@ -1,0 +1,56 @@
+package dev.mesh.task.calls;
+
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ListKey;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskSearch;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The place at which a list goes on. In the order of ids, the cursor is the last id. In the order
+ * of time, it is {@code MILLIS~ID}, which stays valid when that task is dropped or retried.
+ */
+final class ListCursor {
+  private static final Pattern BY_TIME = Pattern.compile("(\\d{1,15})~(.+)");
+
+  private ListCursor() {}
+
+  static String write(ListKey last, TaskSearch search) {
+    return search.isOrderedByTime() ? last.submittedAt() + "~" + last.id() : last.id();
+  }
+
+  /** Returns the filter for the first {@code limit} tasks of a search after its cursor. */
+  static Call.Filter filter(TaskSearch search, int limit) {
+    Call.ByTime byTime =
+        new Call.ByTime(
+            search.kind(),
+            search.since().map(Instant::toEpochMilli).orElse(0L),
+            search.until().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE),
+            search.isNewestFirst(),
+            0);
+    Call.Filter first =
+        new Call.Filter(
+            search.status().map(TaskViews::phase),
+            limit,
+            Optional.empty(),
+            search.group(),
+            Optional.of(byTime).filter(any -> search.isOrderedByTime()));
+    return search.after().map(it -> first.following(read(it, search), limit)).orElse(first);
+  }
+
+  private static ListKey read(String cursor, TaskSearch search) {
+    Matcher byTime = BY_TIME.matcher(cursor);
+    if (byTime.matches() != search.isOrderedByTime()) {
+      throw new InvalidTaskException(
+          "'%.60s' is no cursor of a list in the order of %s; use the one that came with the previous page of the same list"
+              .formatted(cursor, search.isOrderedByTime() ? "time" : "ids"));
+    }
+    return search.isOrderedByTime()
+        ? new ListKey(Long.parseLong(byTime.group(1)), Task.checkId(byTime.group(2)))
+        : new ListKey(0, cursor);
+  }
+}
