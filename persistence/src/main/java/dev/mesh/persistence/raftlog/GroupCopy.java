@@ -79,6 +79,20 @@ public final class GroupCopy {
   }
 
   /**
+   * Writes only the stored state into another store, and returns the entries that the state lacks.
+   * Blocks.
+   */
+  public List<Entry> copyStateTo(Store target) {
+    StoredState.copy(source, group, target);
+    return entries;
+  }
+
+  /** Makes a group of a state that is in the store of {@code founder} already. Blocks. */
+  public static void adopt(Store target, PeerId founder, GroupId group) {
+    writeReplica(target, founder, group, StoredState.read(target, group).appliedIndex(), List.of());
+  }
+
+  /**
    * Creates a group that is not in the backup. Works like {@link #restoreTo}, but starts from an
    * empty state.
    */

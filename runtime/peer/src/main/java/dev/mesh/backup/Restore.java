@@ -12,6 +12,7 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.InitialDirectory;
+import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.FoundingSet;
 import dev.mesh.protocols.locks.LockCommand;
@@ -34,17 +35,45 @@ import java.util.concurrent.TimeUnit;
  * copy of an old peer's folder.
  */
 public final class Restore {
-  private Restore() {}
+  private final Path backup;
+  private final Manifest manifest;
+  private final Path draft;
+  private final Migrator migrator;
+  private final long nowMillis = System.currentTimeMillis();
+
+  /**
+   * The fencing tokens of tasks and locks continue above this value. The old mesh may have issued
+   * more tokens after the backup, so the value is the current time in microseconds. That is high
+   * enough, because no mesh issues a million tokens a second.
+   */
+  private final long tokenFloor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
+
+  private Restore(Path backup, Manifest manifest, Path draft, Migrator migrator) {
+    this.backup = backup;
+    this.manifest = manifest;
+    this.draft = draft;
+    this.migrator = migrator;
+  }
 
   /**
    * Writes the data folder, and returns the id of its peer. The store appears only when it is
    * complete. A backup of an older data format is migrated on the way, and stays as it is.
    */
   public static PeerId into(Path dataFolder, String peerName, Path backup) throws IOException {
-    return into(dataFolder, peerName, backup, Migrator.installed());
+    return into(dataFolder, peerName, backup, LedgerChoice.ANY);
   }
 
-  static PeerId into(Path dataFolder, String peerName, Path backup, Migrator migrator)
+  /**
+   * Works like the other method, and shares out the tasks among a number of ledgers.
+   *
+   * @param ledgers that number, or {@link LedgerChoice#ANY} for as many as the backup has
+   */
+  public static PeerId into(Path dataFolder, String peerName, Path backup, int ledgers)
+      throws IOException {
+    return into(dataFolder, peerName, backup, ledgers, Migrator.installed());
+  }
+
+  static PeerId into(Path dataFolder, String peerName, Path backup, int ledgers, Migrator migrator)
       throws IOException {
     if (Files.exists(dataFolder.resolve(Store.FILES))) {
       throw new IOException(
@@ -58,27 +87,7 @@ public final class Restore {
     BackupFolder.deleteUnfinished(Files.createDirectories(dataFolder));
     Path draft = Files.createTempDirectory(dataFolder, BackupFolder.UNFINISHED);
     try {
-      PeerId founder;
-      try (Store store =
-          Store.open(draft, BackupFolder.storeSettings(), engine -> engine, migrator)) {
-        PeerMetadata metadata = PeerMetadata.in(store);
-        founder = metadata.self(peerName);
-        metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
-        Directory directory = directory(manifest, founder).startingAt(manifest.level());
-        metadata.save(directory);
-        Map<GroupId, Bytes> pending = new HashMap<>(tokenRaises(directory));
-        BackupFolder.forEachGroup(
-            backup,
-            manifest,
-            draft,
-            migrator,
-            (group, copy) ->
-                copy.restoreTo(
-                    store,
-                    founder,
-                    Optional.ofNullable(pending.remove(new GroupId(group.number())))));
-        pending.forEach((group, commands) -> GroupCopy.create(store, founder, group, commands));
-      }
+      PeerId founder = new Restore(backup, manifest, draft, migrator).write(peerName, ledgers);
       FileTrees.publish(draft.resolve(Store.FILES), dataFolder.resolve(Store.FILES));
       return founder;
     } finally {
@@ -86,24 +95,66 @@ public final class Restore {
     }
   }
 
-  /**
-   * Returns the commands that raise the fencing tokens of tasks and locks above all tokens of the
-   * old mesh. The old mesh may have issued more tokens after the backup, so new tokens start at the
-   * current time in microseconds. This value is high enough, because no mesh issues a million
-   * tokens a second.
-   */
-  private static Map<GroupId, Bytes> tokenRaises(Directory directory) {
-    long nowMillis = System.currentTimeMillis();
-    long floor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
-    LedgerEntry tasks = new LedgerEntry(0);
-    tasks.raiseTokens(floor);
-    return Map.of(
-        directory.ledger(), CommandBatch.join(List.of(tasks.toUnstampedBytes(nowMillis))),
-        directory.groupNamed(LockService.GROUP).orElseThrow(),
-            CommandBatch.join(List.of(new LockCommand.RaiseTokens(floor).toBytes())));
+  private PeerId write(String peerName, int ledgers) throws IOException {
+    try (Store store = openStore(draft)) {
+      PeerMetadata metadata = PeerMetadata.in(store);
+      PeerId founder = metadata.self(peerName);
+      metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
+      Directory old = directory(founder).startingAt(manifest.level());
+      Directory directory = new LedgerChoice(ledgers, LedgerChoice.ANY).applyTo(old);
+      metadata.save(directory);
+      if (old.ledgers().size() == 1 && directory.ledgers().size() == 1) {
+        copyGroups(store, founder, directory, Optional.empty());
+      } else {
+        try (Store scratch = openStore(Files.createTempDirectory(draft, "ledgers"))) {
+          LedgerRestore tasks = new LedgerRestore(scratch);
+          copyGroups(store, founder, directory, Optional.of(tasks));
+          tasks.writeTo(store, founder, directory.ledgers(), tokenFloor);
+        }
+      }
+      return founder;
+    }
   }
 
-  private static Directory directory(Manifest manifest, PeerId founder) {
+  private Store openStore(Path folder) {
+    return Store.open(folder, BackupFolder.storeSettings(), engine -> engine, migrator);
+  }
+
+  /**
+   * Copies the groups of the backup, and raises their fencing tokens.
+   *
+   * @param tasks takes the ledgers in place of the store
+   */
+  private void copyGroups(
+      Store store, PeerId founder, Directory directory, Optional<LedgerRestore> tasks)
+      throws IOException {
+    Map<GroupId, Bytes> raises = new HashMap<>();
+    raises.put(
+        directory.groupNamed(LockService.GROUP).orElseThrow(),
+        CommandBatch.join(List.of(new LockCommand.RaiseTokens(tokenFloor).toBytes())));
+    if (tasks.isEmpty()) {
+      LedgerEntry entry = new LedgerEntry(0);
+      entry.raiseTokens(tokenFloor);
+      raises.put(directory.ledger(), CommandBatch.join(List.of(entry.toUnstampedBytes(nowMillis))));
+    }
+    BackupFolder.forEachGroup(
+        backup,
+        manifest,
+        draft,
+        migrator,
+        (group, copy) -> {
+          GroupId id = new GroupId(group.number());
+          if (tasks.isPresent() && group.name().equals(Directory.LEDGER)) {
+            tasks.get().add(id, copy);
+          } else {
+            copy.restoreTo(store, founder, Optional.ofNullable(raises.remove(id)));
+          }
+        });
+    raises.forEach((group, commands) -> GroupCopy.create(store, founder, group, commands));
+  }
+
+  /** Returns the directory with the groups of the backup. */
+  private Directory directory(PeerId founder) {
     Directory initial = InitialDirectory.directory(List.of(founder), manifest.slicedGroups());
     SortedMap<GroupId, Directory.GroupEntry> groups = new TreeMap<>(initial.groups());
     Membership alone = Membership.of(List.of(founder));

@@ -21,6 +21,7 @@ import dev.mesh.persistence.store.StoreException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.FoundingSet;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +99,7 @@ class RestoreTest {
   }
 
   private String restoredValue(Path backup, String folder, Migrator build) throws IOException {
-    Restore.into(temp.resolve(folder), "b", backup, build);
+    Restore.into(temp.resolve(folder), "b", backup, LedgerChoice.ANY, build);
     try (Store store = open(temp.resolve(folder), build)) {
       return GroupStore.open(store, GROUP, NEW_ROW).get(KEY).asUtf8();
     }

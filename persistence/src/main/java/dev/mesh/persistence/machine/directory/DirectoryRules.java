@@ -94,11 +94,11 @@ final class DirectoryRules {
   }
 
   private static boolean isValidStart(Directory first) {
-    int groups = first.groups().size();
+    // A restored mesh also has named groups, with gaps where it had more ledgers.
+    int required = first.slicedGroups() + 2;
     return first.slicedGroups() >= 1
-        && groups >= first.slicedGroups() + 2 // a restored mesh also has named groups
-        && groups <= MAX_GROUPS
-        && first.groups().lastKey().value() == groups - 1
+        && first.groups().keySet().stream().filter(it -> it.value() < required).count() == required
+        && first.groups().size() <= MAX_GROUPS
         && first.peers().size() <= MAX_PEERS;
   }
 

@@ -8,6 +8,8 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.LedgerChoice;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -43,11 +45,21 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--name", defaultValue = "peer", description = "Name of the first peer (peer).")
   private String name;
 
+  @Option(
+      names = "--ledgers",
+      paramLabel = "N",
+      description = "Number of task ledgers of the new mesh (as many as the backup has).")
+  private Optional<Integer> ledgers = Optional.empty();
+
   @Option(names = "--json", description = "Print a JSON object.")
   private boolean json;
 
   @Override
   public Integer call() throws IOException {
+    if (ledgers.filter(count -> count < 1 || count > LedgerId.MAX_COUNT).isPresent()) {
+      throw CliException.wrongUsage(
+          "--ledgers %d is not in 1 to %d".formatted(ledgers.get(), LedgerId.MAX_COUNT));
+    }
     Path backup =
         new BackupFolder(folder)
             .latest()
@@ -57,7 +69,7 @@ public final class RestoreCommand implements Callable<Integer> {
                         "%s has no backup; name the folder that 'mesh backup' wrote"
                             .formatted(folder)));
     Optional<Path> pbft = BackupFolder.pbftFileOf(backup).map(Path::toAbsolutePath);
-    print(backup, Restore.into(data, name, backup), pbft);
+    print(backup, Restore.into(data, name, backup, ledgers.orElse(LedgerChoice.ANY)), pbft);
     return ExitCode.DONE;
   }
 

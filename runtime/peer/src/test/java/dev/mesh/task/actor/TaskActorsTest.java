@@ -3,15 +3,15 @@ package dev.mesh.task.actor;
 import static dev.mesh.persistence.Stages.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
+import dev.mesh.MeshOfOne;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
-import dev.mesh.MeshOfOne;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.Tasks;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -26,7 +26,8 @@ class TaskActorsTest {
 
   @Test
   void aRunningTaskAndItsCallerSurviveAFailureOfEachActor() throws Exception {
-    try (MeshOfOne app = MeshOfOne.start(folder, "mesh { replication.groups = 1, tasks.slots = 2 }")) {
+    try (MeshOfOne app =
+        MeshOfOne.start(folder, "mesh { replication.groups = 1, tasks.slots = 2 }")) {
       Tasks tasks = await(app.mesh().ready()).tasks();
       CountDownLatch started = new CountDownLatch(1);
       CompletableFuture<byte[]> result = new CompletableFuture<>();

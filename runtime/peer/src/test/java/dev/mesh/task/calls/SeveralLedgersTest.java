@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.MeshOfOne;
+import dev.mesh.backup.Restore;
 import dev.mesh.peer.Peer;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.task.InvalidTaskException;
@@ -14,6 +15,7 @@ import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskClaims.Claimed;
 import dev.mesh.task.TaskClaims.Preview;
 import dev.mesh.task.TaskGroup;
+import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -29,6 +31,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,14 +72,7 @@ class SeveralLedgersTest {
     PEERS.add(MeshOfOne.start(folder.resolve("2"), settings + seed));
     PEERS.forEach(MeshOfOne::mesh);
     for (MeshOfOne peer : PEERS) {
-      await(peer.mesh().ready())
-          .tasks()
-          .handle(
-              "note",
-              context -> {
-                STARTS.add(context.id());
-                return CompletableFuture.completedStage(new byte[0]);
-              });
+      await(peer.mesh().ready()).tasks().handle("note", noting(STARTS));
     }
     here = PEERS.get(0).mesh().tasks();
     there = PEERS.get(1).mesh().tasks();
@@ -84,6 +82,14 @@ class SeveralLedgersTest {
   static void stop() {
     PEERS.forEach(peer -> peer.system().terminate());
     PEERS.forEach(MeshOfOne::close);
+  }
+
+  /** Returns a handler that adds the id of its task to a list. */
+  private static TaskHandler noting(List<String> starts) {
+    return context -> {
+      starts.add(context.id());
+      return CompletableFuture.completedStage(new byte[0]);
+    };
   }
 
   /** Returns {@code count} ids in ascending order, which belong to the ledgers in turn. */
@@ -96,6 +102,10 @@ class SeveralLedgersTest {
                     .findFirst()
                     .orElseThrow())
         .toList();
+  }
+
+  private static String[] before(String id, List<String> ids) {
+    return ids.subList(0, ids.indexOf(id)).toArray(String[]::new);
   }
 
   private static void enqueue(List<String> ids, Function<String, Task> task) throws Exception {
@@ -126,6 +136,82 @@ class SeveralLedgersTest {
     String why =
         assertThrows(InvalidTaskException.class, () -> await(here.enqueue(orphan))).getMessage();
     assertTrue(why.contains("submit '" + ids.get(1) + "' first"), why);
+  }
+
+  @Test
+  void aChainThroughAllLedgersRunsInItsOrder() throws Exception {
+    List<String> ids = ids("chain", 8);
+    enqueue(ids, id -> Task.of("note").after(before(id, ids)));
+    assertEquals(TaskStatus.COMPLETED, await(there.await(ids.get(7), PATIENCE)).status());
+    assertEquals(ids, STARTS.stream().filter(ids::contains).toList());
+  }
+
+  @Test
+  void aLimitHoldsAcrossLedgers() throws Exception {
+    AtomicInteger running = new AtomicInteger();
+    AtomicInteger most = new AtomicInteger();
+    Executor later = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
+    here.handle(
+        "limited",
+        context -> {
+          most.accumulateAndGet(running.incrementAndGet(), Math::max);
+          return CompletableFuture.runAsync(running::decrementAndGet, later)
+              .thenApply(done -> new byte[0]);
+        });
+    enqueue(ids("limited", 8), id -> Task.of("limited").limit("one", 1).group("limited"));
+    assertEquals(8, await(there.awaitGroup("limited", PATIENCE)).completed());
+    assertEquals(1, most.get());
+  }
+
+  @Test
+  void anyLedgerWakesAWaitingClaim() throws Exception {
+    for (String id : ids("woken", LEDGERS)) {
+      CompletionStage<List<Claimed>> waiting =
+          there.claims().claim(claim("late", 5, Duration.ofMinutes(5)));
+      assertEquals(List.of(), await(there.claims().claim(claim("late", 5, Duration.ofMillis(20)))));
+      await(here.enqueue(Task.of("late").id(id)));
+      assertEquals(List.of(id), await(waiting).stream().map(Claimed::id).toList());
+    }
+  }
+
+  @Test
+  void anAbandonedClaimEndsAndTakesNoTask() throws Exception {
+    CompletableFuture<Void> gone = new CompletableFuture<>();
+    CompletionStage<List<Claimed>> waiting =
+        there.claims().claim(claim("left", 1, Duration.ofMinutes(5)), gone);
+    assertEquals(List.of(), await(there.claims().claim(claim("left", 1, Duration.ofMillis(20)))));
+    gone.complete(null);
+    assertEquals(List.of(), await(waiting));
+    await(here.enqueue(Task.of("left")));
+    assertEquals(1, await(there.claims().claim(claim("left", 1, PATIENCE))).get(0).attempt());
+  }
+
+  @Test
+  void aBackupIsRestoredWithAnotherNumberOfLedgers() throws Exception {
+    List<String> ended = ids("ended", LEDGERS);
+    List<String> open = ids("open", LEDGERS);
+    enqueue(ended, id -> Task.of("echo").payload(id).group("kept"));
+    await(here.awaitGroup("kept", PATIENCE));
+    enqueue(open, id -> Task.of("restored").after(before(id, open)).group("kept"));
+    // The group of sessions comes after the ledgers, so the restore leaves a gap.
+    await(PEERS.get(0).mesh().session());
+    Path backup = PEERS.get(0).mesh().backUp(folder.resolve("backups"));
+
+    Restore.into(folder.resolve("restored"), "peer", backup, 3);
+    try (MeshOfOne peer =
+        MeshOfOne.start(folder.resolve("restored"), "mesh.replication.groups = 1")) {
+      Tasks tasks = await(peer.mesh().ready()).tasks();
+      assertEquals(3, Peer.get(peer.system()).state().directory().ledgers().size());
+      assertEquals(new TaskGroup("kept", 4, 4, 0, 0, 0), await(tasks.group("kept")));
+      for (String id : ended) {
+        assertEquals(id, await(tasks.get(id)).result().orElseThrow().asUtf8());
+      }
+      List<String> order = new CopyOnWriteArrayList<>();
+      tasks.handle("restored", noting(order));
+      assertEquals(8, await(tasks.awaitGroup("kept", PATIENCE)).completed());
+      assertEquals(open, order);
+      assertTrue(await(tasks.get(open.get(3))).token() > Integer.MAX_VALUE);
+    }
   }
 
   @Test
