@@ -167,7 +167,7 @@ final class StatusCommand implements Callable<Integer> {
     }
     Table table = new Table(cells("group", fields.stream(), "others"));
     for (JsonNode group : groups) {
-      String name = group.path("name").asText(group.path("group").asText());
+      String name = nameOf(group, groups);
       table.row(
           (Object[])
               cells(
@@ -177,6 +177,14 @@ final class StatusCommand implements Callable<Integer> {
     }
     console.print("");
     table.lines().forEach(console::print);
+  }
+
+  /** Returns a group's name or number. Several ledgers share a name, so they get both. */
+  private static String nameOf(JsonNode group, List<JsonNode> all) {
+    String number = group.path("group").asText();
+    String name = group.path("name").asText(number);
+    boolean isShared = all.stream().filter(it -> it.path("name").asText().equals(name)).count() > 1;
+    return isShared ? "%s (%s)".formatted(name, number) : name;
   }
 
   private static void printShards(JsonNode peers, Console console) {
