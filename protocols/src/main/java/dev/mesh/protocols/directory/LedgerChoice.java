@@ -59,14 +59,17 @@ public record LedgerChoice(int count, int replicas) {
         replicas == ANY ? usual : replicas);
   }
 
-  /** Returns why a peer with this choice does not fit into a mesh; empty if it fits. */
+  /**
+   * Returns why a peer with this choice does not fit into a founded or restored mesh; empty if it
+   * fits. A restored mesh gets its number of replicas only when it is founded.
+   */
   public Optional<String> objection(Directory mesh) {
     int ledgers = mesh.ledgers().size();
     if (count != ANY && count != ledgers) {
       return Optional.of(
           "mesh.replication.ledgers (--ledgers) is %d at this peer, but the mesh has %d; leave it out, or restore a backup with 'mesh restore --ledgers %d'"
               .formatted(count, ledgers, count));
-    } else if (replicas != ANY && replicas != mesh.ledgerReplicas()) {
+    } else if (mesh.isFounded() && replicas != ANY && replicas != mesh.ledgerReplicas()) {
       return Optional.of(
           "mesh.replication.ledger-replicas is %d at this peer, but the mesh was founded with %d; leave it out"
               .formatted(replicas, mesh.ledgerReplicas()));

@@ -78,7 +78,10 @@ class LedgerChoiceTest {
 
   @Test
   void tellsAPeerWithAnotherChoice() {
-    Directory mesh = FOUR.applyTo(mesh("z"));
+    Directory restored = FOUR.applyTo(mesh("z"));
+    Directory mesh = restored.next(restored.peers(), restored.groups(), restored.levels());
+    assertEquals(Optional.empty(), new LedgerChoice(4, 5).objection(restored));
+    assertTrue(new LedgerChoice(2, 0).objection(restored).isPresent());
     assertEquals(Optional.empty(), ANY.objection(mesh));
     assertEquals(Optional.empty(), new LedgerChoice(4, 3).objection(mesh));
     assertTrue(new LedgerChoice(1, 0).objection(mesh).orElseThrow().contains("the mesh has 4"));

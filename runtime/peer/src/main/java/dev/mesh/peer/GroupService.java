@@ -35,7 +35,6 @@ import dev.mesh.protocols.directory.BuildReporter;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.InitialDirectory;
-import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.ClusterView;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.discovery.FoundedMesh;
@@ -404,14 +403,8 @@ final class GroupService {
     }
   }
 
-  /**
-   * Checks a founded or restored directory. Only the replicas of a restored one may still change.
-   */
   private void checkLedgers(Directory directory) {
-    LedgerChoice here = settings.replication().ledgers();
-    Optional<String> objection =
-        (directory.isFounded() ? here : new LedgerChoice(here.count(), LedgerChoice.ANY))
-            .objection(directory);
+    Optional<String> objection = settings.replication().ledgers().objection(directory);
     if (objection.isPresent()) {
       throw new IllegalStateException(objection.get());
     }
