@@ -3,8 +3,11 @@ package dev.mesh.protocols.placement;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.StableHash;
 import dev.mesh.protocols.directory.Ring;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -13,8 +16,8 @@ import java.util.function.Predicate;
  * hosts the shard owns the task. If the owner is busy, the task waits.
  *
  * <p>While no candidate hosts the shard, the owner is the first candidate after the shard on the
- * ring. Shards are allocated by the same rule ({@link #home}), so the tasks of a failed peer go at
- * once to the peer that will get its shards.
+ * ring ({@link #home}). The shards of a failed peer are allocated by the same rule, so its tasks go
+ * at once to the peers that will get its shards.
  */
 public final class HashPlacement implements PlacementRule {
   /** The number of shards. A constant of the protocol: it must be equal at all peers. */
@@ -51,7 +54,24 @@ public final class HashPlacement implements PlacementRule {
     return firstOnRing(shard, hosts).or(() -> firstOnRing(shard, all));
   }
 
-  /** Returns the peer that should host a shard: the first eligible peer after it on the ring. */
+  /**
+   * Returns a peer for each of {@code count} shards; none if the ring is empty. A shard goes to the
+   * first peer after it that has less than an even share (consistent hashing with bounded loads).
+   * The ring alone can give one of three peers half of the shards.
+   */
+  public List<PeerId> spread(int count) {
+    int share = (int) Math.ceil((double) count / ring.peers().size());
+    Map<PeerId, Integer> loads = new HashMap<>();
+    List<PeerId> hosts = new ArrayList<>();
+    for (int shard = 0; shard < count && !ring.peers().isEmpty(); shard++) {
+      PeerId host = home(shard, peer -> loads.getOrDefault(peer, 0) < share).orElseThrow();
+      loads.merge(host, 1, Integer::sum);
+      hosts.add(host);
+    }
+    return List.copyOf(hosts);
+  }
+
+  /** Returns the first eligible peer after a shard on the ring. */
   public Optional<PeerId> home(int shard, Predicate<PeerId> isEligible) {
     return ring.clockwise("shard-" + shard).filter(isEligible).findFirst();
   }

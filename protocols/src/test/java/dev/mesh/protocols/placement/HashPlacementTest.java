@@ -1,5 +1,7 @@
 package dev.mesh.protocols.placement;
 
+import java.util.Collections;
+import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -80,6 +82,15 @@ class HashPlacementTest {
     Worker withoutHandler = new Worker(FIRST, Set.of("other"), false, true);
     assertEquals(SECOND, winner(drained, other(SECOND), other(THIRD)));
     assertEquals(SECOND, winner(withoutHandler, other(SECOND), other(THIRD)));
+  }
+
+  @Test
+  void noPeerGetsMoreThanAnEvenShareOfTheShards() {
+    List<PeerId> hosts = RULE.spread(HashPlacement.SHARDS);
+    assertEquals(
+        List.of(42, 43, 43),
+        Stream.of(FIRST, SECOND, THIRD).map(it -> Collections.frequency(hosts, it)).sorted().toList());
+    assertEquals(List.of(), new HashPlacement(Ring.of(Map.of())).spread(HashPlacement.SHARDS));
   }
 
   @Test

@@ -8,11 +8,14 @@ import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
@@ -26,6 +29,7 @@ final class HostFinder {
   private final String role;
   private Map<PeerId, String> zones = Map.of();
   private HashPlacement ring = new HashPlacement(Ring.of(zones));
+  private IntFunction<List<PeerId>> spread = ring::spread;
 
   HostFinder(ActorSystem<?> system, PeerContext peer) {
     this.cluster = Cluster.get(system);
@@ -57,14 +61,19 @@ final class HostFinder {
     available.keySet().removeIf(id -> !canHost(id));
     Optional<Finding> obstacle =
         peer.settings().manageCluster() ? Optional.empty() : obstacle(strangers, silent);
-    return new Hosts(ring, Map.copyOf(available), obstacle, Set.copyOf(answering.values()));
+    return new Hosts(ring, spread, Map.copyOf(available), obstacle, Set.copyOf(answering.values()));
   }
 
+  /** The ring has the registered peers that are no witnesses, so a failure does not change it. */
   private void updateRing() {
     Map<PeerId, String> latest = peer.state().directory().ringZones();
+    latest.values().removeIf(Directory.WITNESS_ZONE::equals);
     if (!latest.equals(zones)) {
       zones = latest;
       ring = new HashPlacement(Ring.of(latest));
+      HashPlacement current = ring;
+      Map<Integer, List<PeerId>> known = new ConcurrentHashMap<>();
+      spread = count -> known.computeIfAbsent(count, current::spread);
     }
   }
 
@@ -74,7 +83,7 @@ final class HostFinder {
 
   private boolean canHost(PeerId id) {
     boolean isReadOnly = id.equals(peer.id()) && peer.state().refusal().isPresent();
-    return !isReadOnly && zones.containsKey(id) && !zones.get(id).equals(Directory.WITNESS_ZONE);
+    return !isReadOnly && zones.containsKey(id);
   }
 
   private Optional<Finding> obstacle(Set<String> strangers, Set<String> silent) {

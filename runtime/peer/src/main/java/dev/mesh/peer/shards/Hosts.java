@@ -3,14 +3,17 @@ package dev.mesh.peer.shards;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.placement.HashPlacement;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /**
  * The peers that can host entities at one moment, and the rule that picks an entity's home.
  *
+ * @param spread returns the usual hosts of a number of shards, see {@link HashPlacement#spread}
  * @param available the address (host:port) of each peer that is in reach, does not stop, and is no
  *     witness
  * @param obstacle why the application's cluster keeps shards from moving; empty if it does not
@@ -18,6 +21,7 @@ import java.util.function.Predicate;
  */
 record Hosts(
     HashPlacement ring,
+    IntFunction<List<PeerId>> spread,
     Map<PeerId, String> available,
     Optional<Finding> obstacle,
     Set<String> answering) {
@@ -34,6 +38,7 @@ record Hosts(
     return type.preferredHost()
         .apply(number)
         .filter(isEligible)
+        .or(() -> spread.apply(type.count()).stream().skip(number).findFirst().filter(isEligible))
         .or(() -> ring.home(number, isEligible));
   }
 }

@@ -61,7 +61,7 @@ class HomeAllocationTest {
   }
 
   private static HomeAllocation allocation(Map<PeerId, String> available, Set<String> answering) {
-    Hosts hosts = new Hosts(RING, available, Optional.empty(), answering);
+    Hosts hosts = new Hosts(RING, RING::spread, available, Optional.empty(), answering);
     return new HomeAllocation(PREFERS_B, "a:1", () -> hosts);
   }
 
