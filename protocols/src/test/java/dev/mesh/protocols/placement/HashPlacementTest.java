@@ -1,17 +1,17 @@
 package dev.mesh.protocols.placement;
 
-import java.util.Collections;
-import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.Requirement.Way;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class HashPlacementTest {
@@ -89,7 +89,10 @@ class HashPlacementTest {
     List<PeerId> hosts = RULE.spread(HashPlacement.SHARDS);
     assertEquals(
         List.of(42, 43, 43),
-        Stream.of(FIRST, SECOND, THIRD).map(it -> Collections.frequency(hosts, it)).sorted().toList());
+        Stream.of(FIRST, SECOND, THIRD)
+            .map(it -> Collections.frequency(hosts, it))
+            .sorted()
+            .toList());
     assertEquals(List.of(), new HashPlacement(Ring.of(Map.of())).spread(HashPlacement.SHARDS));
   }
 

@@ -100,7 +100,7 @@ final class TaskWorkload {
             draws.chance(20) ? Optional.of("group") : Optional.empty());
     calls.put(number, id);
     predecessors.put(id, after);
-    Bytes payload = Bytes.wrap(new byte[draws.chance(20) ? 3_000 : 10]);
+    Bytes payload = Bytes.wrap(new byte[draws.chance(20) ? 3_000 : 900]);
     return new Call.Submit(number, id, TaskContent.of(spec, payload), draws.chance(50));
   }
 

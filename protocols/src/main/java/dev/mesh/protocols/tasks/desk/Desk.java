@@ -171,7 +171,7 @@ public final class Desk {
    * letter is under way, and nobody waits for tasks or permits.
    */
   public boolean isIdle() {
-    return state.kinds().total().open() == 0
+    return state.kinds().openTasks() == 0
         && queues.lines() == 0
         && drafts.isEmpty()
         && calls.isIdle()

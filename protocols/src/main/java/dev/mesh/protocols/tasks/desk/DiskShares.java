@@ -34,7 +34,7 @@ final class DiskShares {
   void updateFreeDisk(long freeBytes) {
     capacity =
         settings.maxOpenBytes() == DeskSettings.BY_DISK
-            ? (freeBytes / ledgers + kinds.total().get(Counter.OPEN_BYTES)) / 2
+            ? (freeBytes / ledgers + kinds.total(Counter.OPEN_BYTES)) / 2
             : settings.maxOpenBytes() / ledgers;
   }
 
@@ -44,7 +44,7 @@ final class DiskShares {
   }
 
   long used(String kind) {
-    return kinds.of(kind).get(Counter.OPEN_BYTES) + uncommitted.getOrDefault(kind, 0L);
+    return kinds.get(kind, Counter.OPEN_BYTES) + uncommitted.getOrDefault(kind, 0L);
   }
 
   /**
@@ -55,7 +55,7 @@ final class DiskShares {
    *     deadlock
    */
   double share(String kind, int depth) {
-    long others = kinds.total().get(Counter.OPEN_BYTES) + allUncommitted - used(kind);
+    long others = kinds.total(Counter.OPEN_BYTES) + allUncommitted - used(kind);
     return Math.max(0, capacity * (1.0 + depth) - others) * PERCENT / 100;
   }
 

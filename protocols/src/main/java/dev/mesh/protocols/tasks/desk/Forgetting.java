@@ -3,9 +3,9 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.state.Failures;
+import dev.mesh.protocols.tasks.state.KindTable;
 import dev.mesh.protocols.tasks.state.LedgerState;
 
 /**
@@ -82,11 +82,11 @@ final class Forgetting {
 
   /** Drops the oldest failed tasks if they are too old or take too much space. */
   private boolean dropFailed() {
-    Counts all = state.kinds().total();
-    long excess = all.get(Counter.FAILED_BYTES) - maxBytes;
+    KindTable all = state.kinds();
+    long excess = all.total(Counter.FAILED_BYTES) - maxBytes;
     boolean hasDropped = false;
     for (Failures.Failure it :
-        state.failures().oldest((int) Math.min(LOT, all.get(Counter.FAILED)))) {
+        state.failures().oldest((int) Math.min(LOT, all.total(Counter.FAILED)))) {
       if (excess > 0 || it.at() <= desk.now() - settings.failedRetentionMillis()) {
         excess -= it.bytes();
         hasDropped = true;

@@ -40,7 +40,7 @@ final class KindReport {
     }
     // A limit here may hold back a kind that has all its tasks in other ledgers.
     NavigableSet<String> names = new TreeSet<>(waits.keySet()).tailSet(call.after(), false);
-    state.kinds().all().tailMap(call.after(), false).keySet().stream()
+    state.kinds().names().tailSet(call.after(), false).stream()
         .limit(MAX_KINDS + 1)
         .forEach(names::add);
     List<Answer.KindCounts> kinds =

@@ -44,6 +44,10 @@ final class Queues implements Lines.Listener {
 
   /** Returns the number of lines, with those that have become empty since {@link #dropEmpty}. */
   int lines() {
-    return all.values().stream().mapToInt(LineHeads::lines).sum();
+    int lines = 0;
+    for (LineHeads heads : all.values()) {
+      lines += heads.lines();
+    }
+    return lines;
   }
 }

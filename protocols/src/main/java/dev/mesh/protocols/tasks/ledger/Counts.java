@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /** The counts of one kind of task. Immutable. */
 public final class Counts {
@@ -46,6 +45,34 @@ public final class Counts {
     }
   }
 
+  /** Counts that change. Not thread-safe. */
+  @SuppressWarnings("EnumOrdinal")
+  public static final class Tally {
+    private final long[] values = new long[COUNTERS.size()];
+
+    public long get(Counter counter) {
+      return values[counter.ordinal()];
+    }
+
+    public void add(Counter counter, long more) {
+      values[counter.ordinal()] += more;
+    }
+
+    /** Returns whether no task is open or kept. The sizes are 0 then, too. */
+    public boolean keepsNoTask() {
+      for (int i = 0; i < Counter.COMPLETED_TOTAL.ordinal(); i++) {
+        if (values[i] != 0) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    public Counts toCounts() {
+      return new Counts(values.clone());
+    }
+  }
+
   private static final List<Counter> COUNTERS = List.of(Counter.values());
 
   public static final Counts NONE = new Counts(new long[COUNTERS.size()]);
@@ -61,13 +88,6 @@ public final class Counts {
     return values[counter.ordinal()];
   }
 
-  @SuppressWarnings("EnumOrdinal")
-  public Counts plus(Counter counter, long more) {
-    long[] sums = values.clone();
-    sums[counter.ordinal()] += more;
-    return new Counts(sums);
-  }
-
   public Counts plus(Counts other) {
     long[] sums = new long[values.length];
     Arrays.setAll(sums, i -> values[i] + other.values[i]);
@@ -76,11 +96,6 @@ public final class Counts {
 
   public long open() {
     return get(Counter.WAITING) + get(Counter.HELD);
-  }
-
-  /** Returns whether no task of the kind is open or kept. */
-  public boolean isEmpty() {
-    return open() == 0 && Stream.of(Status.values()).allMatch(end -> get(Counter.of(end)) == 0);
   }
 
   public void writeTo(BinaryWriter out) {

@@ -176,6 +176,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
   /** Returns the steps with only the beginning of each result. */
   Steps withPreviews() {
+    if (finished.isEmpty()) {
+      return this;
+    }
     int bytes = Math.min(PREVIEW_BYTES, ALL_PREVIEWS_BYTES / Math.max(1, finished.size()));
     return mapResults(result -> result.slice(0, Math.min(bytes, result.length())));
   }

@@ -38,7 +38,7 @@ public record TaskRecord(
   private static final int OVERHEAD = 300;
 
   /** The largest payload that stays with a task that has ended without failing. */
-  public static final int MAX_KEPT_PAYLOAD = 4096;
+  public static final int MAX_KEPT_PAYLOAD = 1024;
 
   /**
    * The assignment of the task to a worker.

@@ -79,10 +79,12 @@ final class Dependencies {
 
   /** Ends the watches of a task that is gone for good. */
   void forget(TaskRow task) {
-    if (entry.isStamped) {
-      task.waits().tasks().forEach(other -> send(other, new Letter.Unwatch(other, task.id())));
-    } else if (!task.waits().tasks().isEmpty()) {
-      rows.delete(unlinkedKey(task.id()));
+    for (String other : task.waits().tasks()) {
+      if (entry.isStamped) {
+        send(other, new Letter.Unwatch(other, task.id()));
+      } else {
+        rows.delete(unlinkedKey(task.id()));
+      }
     }
   }
 

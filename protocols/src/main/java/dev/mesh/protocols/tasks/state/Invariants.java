@@ -1,8 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.PageInfo;
-import dev.mesh.protocols.tasks.ended.PageSummary;
-import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Line;
@@ -54,22 +52,19 @@ final class Invariants {
 
   /** The kept counts are those of the tasks and the pages. */
   private void checkCounts() {
-    Map<String, Counts> found = new TreeMap<>();
-    tasks.forEach(
-        it -> found.merge(it.kind(), KindTable.plus(Counts.NONE, it.record(), 1), Counts::plus));
+    KindTable found = new KindTable();
+    tasks.forEach(it -> found.add(it.kind(), it.record()));
     for (PageInfo page : state.ended.keptPages().values()) {
-      for (PageSummary.Tally it : page.summary().tallies()) {
-        found.merge(it.kind(), Counts.NONE.plus(Counter.of(it.end()), it.tasks()), Counts::plus);
+      page.summary()
+          .tallies()
+          .forEach(it -> found.add(it.kind(), Counter.of(it.end()), it.tasks()));
+    }
+    checkEqual("kinds", state.kinds.names(), found.names());
+    for (String kind : found.names()) {
+      for (Counter it : EnumSet.range(Counter.WAITING, Counter.FAILED_BYTES)) {
+        checkEqual(it + " of " + kind, state.kinds.get(kind, it), found.get(kind, it));
       }
     }
-    checkEqual("kinds", state.kinds.all().keySet(), found.keySet());
-    found.forEach(
-        (kind, counts) ->
-            EnumSet.range(Counter.WAITING, Counter.FAILED_BYTES)
-                .forEach(
-                    it ->
-                        checkEqual(
-                            it + " of " + kind, state.kinds.of(kind).get(it), counts.get(it))));
     checkEqual(
         "failed tasks that will be dropped",
         state.failures.oldest(Integer.MAX_VALUE).stream()

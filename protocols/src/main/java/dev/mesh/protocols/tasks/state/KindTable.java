@@ -11,70 +11,104 @@ import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 
 /** The {@link Counts} of each kind of which the ledger keeps a task. */
 public final class KindTable {
-  private final BufferedRows rows;
-  private final NavigableMap<String, Counts> kinds = new TreeMap<>();
+  private final NavigableMap<String, Counts.Tally> kinds = new TreeMap<>();
+  private final Counts.Tally total = new Counts.Tally();
   private final Set<String> changed = new HashSet<>();
-  private Counts total = Counts.NONE;
 
-  KindTable(BufferedRows rows) {
-    this.rows = rows;
+  KindTable() {}
+
+  void load(BufferedRows rows) {
     Key table = Table.KINDS.key();
     rows.forEach(
-        table, (key, it) -> add(key.endingAfter(table, 0), Counts.readFrom(new BinaryReader(it))));
+        table,
+        (key, value) -> {
+          Counts counts = Counts.readFrom(new BinaryReader(value));
+          Counts.Tally tally = tallyOf(key.endingAfter(table, 0));
+          for (Counter counter : Counter.values()) {
+            add(tally, counter, counts.get(counter));
+          }
+        });
     changed.clear();
   }
 
   public Counts of(String kind) {
-    return kinds.getOrDefault(kind, Counts.NONE);
+    return kinds.containsKey(kind) ? kinds.get(kind).toCounts() : Counts.NONE;
   }
 
-  /** Returns the sums over all kinds. Its totals mean nothing. */
-  public Counts total() {
-    return total;
+  public long get(String kind, Counter counter) {
+    Counts.Tally tally = kinds.get(kind);
+    return tally == null ? 0 : tally.get(counter);
+  }
+
+  /** Returns the sum over all kinds, for a counter of kept tasks. */
+  public long total(Counter counter) {
+    return total.get(counter);
+  }
+
+  public long openTasks() {
+    return total(Counter.WAITING) + total(Counter.HELD);
   }
 
   /** Returns the kinds in alphabetical order. */
-  public NavigableMap<String, Counts> all() {
-    return Collections.unmodifiableNavigableMap(kinds);
+  public NavigableSet<String> names() {
+    return Collections.unmodifiableNavigableSet(kinds.navigableKeySet());
   }
 
-  /** Returns {@code counts} with a task added, or taken away if the sign is negative. */
-  static Counts plus(Counts counts, TaskRecord task, int sign) {
-    if (task.isOpen()) {
-      return counts
-          .plus(task.isHeld() ? Counter.HELD : Counter.WAITING, sign)
-          .plus(Counter.OPEN_BYTES, (long) sign * task.bytes());
-    }
-    Counts ended = counts.plus(Counter.of(task.end().orElseThrow().status()), sign);
-    return task.hasFailed() ? ended.plus(Counter.FAILED_BYTES, (long) sign * task.bytes()) : ended;
+  /** Counts a task. To count a change, add the new record before the old one is removed. */
+  void add(String kind, TaskRecord task) {
+    count(tallyOf(kind), task, 1);
+  }
+
+  void remove(String kind, TaskRecord task) {
+    Counts.Tally tally = tallyOf(kind);
+    count(tally, task, -1);
+    dropIfEmpty(kind, tally);
   }
 
   void add(String kind, Counter counter, long more) {
-    add(kind, Counts.NONE.plus(counter, more));
+    Counts.Tally tally = tallyOf(kind);
+    add(tally, counter, more);
+    dropIfEmpty(kind, tally);
   }
 
-  void add(String kind, Counts more) {
-    Counts sum = of(kind).plus(more);
-    if (sum.isEmpty()) {
-      kinds.remove(kind);
-    } else {
-      kinds.put(kind, sum);
-    }
-    total = total.plus(more);
+  private Counts.Tally tallyOf(String kind) {
     changed.add(kind);
+    return kinds.computeIfAbsent(kind, any -> new Counts.Tally());
   }
 
-  void store() {
+  private void count(Counts.Tally tally, TaskRecord task, long sign) {
+    if (task.isOpen()) {
+      add(tally, task.isHeld() ? Counter.HELD : Counter.WAITING, sign);
+      add(tally, Counter.OPEN_BYTES, sign * task.bytes());
+    } else {
+      add(tally, Counter.of(task.end().orElseThrow().status()), sign);
+      add(tally, Counter.FAILED_BYTES, task.hasFailed() ? sign * task.bytes() : 0);
+    }
+  }
+
+  private void add(Counts.Tally tally, Counter counter, long more) {
+    tally.add(counter, more);
+    total.add(counter, more);
+  }
+
+  private void dropIfEmpty(String kind, Counts.Tally tally) {
+    if (tally.keepsNoTask()) {
+      kinds.remove(kind);
+    }
+  }
+
+  void store(BufferedRows rows) {
     for (String kind : changed) {
       Key key = Table.KINDS.key().endingIn(kind);
       if (kinds.containsKey(kind)) {
         BinaryWriter out = new BinaryWriter(128);
-        kinds.get(kind).writeTo(out);
+        of(kind).writeTo(out);
         rows.put(key, out.done());
       } else {
         rows.delete(key);

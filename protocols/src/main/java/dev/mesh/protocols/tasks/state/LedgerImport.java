@@ -1,6 +1,5 @@
 package dev.mesh.protocols.tasks.state;
 
-import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -47,7 +46,7 @@ public final class LedgerImport {
     if (task.hasFailed()) {
       addFailed(row);
     } else {
-      state.kinds.add(row.kind(), KindTable.plus(Counts.NONE, task, 1));
+      state.kinds.add(row.kind(), task);
     }
     state.ended.addToOpenPage(task, row.kind(), endedAt);
   }

@@ -5,7 +5,6 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.Changes;
-import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
@@ -50,11 +49,11 @@ public final class LedgerState {
 
   final CurrentEntry entry = new CurrentEntry();
   final SortedSet<String> paused = new TreeSet<>();
+  final KindTable kinds = new KindTable();
   final BufferedRows rows;
   final Lines lines;
   final TaskTable tasks;
   final EndedTasks ended;
-  final KindTable kinds;
   final TaskGroups groups;
   final Failures failures;
   final Mail mail;
@@ -75,7 +74,7 @@ public final class LedgerState {
         new EndedTasks(rows, rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY));
     lines = new Lines(rows);
     tasks = new TaskTable(rows, lines);
-    kinds = new KindTable(rows);
+    kinds.load(rows);
     groups = new TaskGroups(rows, ended);
     failures = new Failures(rows);
     mail = new Mail(rows, entry);
@@ -95,7 +94,7 @@ public final class LedgerState {
 
   void add(TaskRow task) {
     tasks.add(completed(Optional.empty(), task));
-    kinds.add(task.kind(), KindTable.plus(Counts.NONE, task.record(), 1));
+    kinds.add(task.kind(), task.record());
   }
 
   void replace(TaskRow before, TaskRow after) {
@@ -117,7 +116,7 @@ public final class LedgerState {
     dependencies.forget(failed);
     failures.remove(failed);
     groups.update(failed, -1, group -> group);
-    kinds.add(failed.kind(), KindTable.plus(Counts.NONE, failed.record(), -1));
+    kinds.remove(failed.kind(), failed.record());
   }
 
   private TaskRow completed(Optional<TaskRow> before, TaskRow after) {
@@ -125,8 +124,8 @@ public final class LedgerState {
   }
 
   private void count(TaskRow before, TaskRow after) {
-    Counts without = KindTable.plus(Counts.NONE, before.record(), -1);
-    kinds.add(before.kind(), KindTable.plus(without, after.record(), 1));
+    kinds.add(after.kind(), after.record());
+    kinds.remove(before.kind(), before.record());
   }
 
   // ---- reading
@@ -257,7 +256,7 @@ public final class LedgerState {
    */
   public void checkpoint(BiConsumer<Key, Optional<Bytes>> changes) {
     tasks.store();
-    kinds.store();
+    kinds.store(rows);
     mail.store();
     limits.store();
     BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);

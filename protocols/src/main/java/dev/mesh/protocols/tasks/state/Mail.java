@@ -56,7 +56,9 @@ public final class Mail {
 
   /** Returns the ledgers that have not confirmed all letters. */
   public List<Integer> addressees() {
-    return others.keySet().stream().filter(it -> with(it).sent > with(it).confirmed).toList();
+    return others.isEmpty()
+        ? List.of()
+        : others.keySet().stream().filter(it -> with(it).sent > with(it).confirmed).toList();
   }
 
   /** Returns the first unconfirmed letters with numbers above {@code after}. */

@@ -92,15 +92,11 @@ public final class TaskLists {
           (key, value) -> offer(new ListKey(0, key.endingAfter(index, 0))));
       return;
     }
-    state
-        .kinds
-        .all()
-        .forEach(
-            (kind, counts) -> {
-              if (filter.acceptsKind(kind) && counts.get(counter) > 0) {
-                addByTime(ListIndex.byTime(filter.group(), table, kind));
-              }
-            });
+    for (String kind : state.kinds.names()) {
+      if (filter.acceptsKind(kind) && state.kinds.get(kind, counter) > 0) {
+        addByTime(ListIndex.byTime(filter.group(), table, kind));
+      }
+    }
   }
 
   private void addByTime(Key index) {

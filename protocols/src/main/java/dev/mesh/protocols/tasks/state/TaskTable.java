@@ -80,12 +80,16 @@ final class TaskTable {
   // ---- reading
 
   Optional<TaskRow> find(String id) {
-    return findInHeap(id).or(() -> read(id).map(value -> decode(id, value)));
+    Optional<TaskRow> task = findInHeap(id);
+    return task.isPresent() ? task : read(id).map(value -> decode(id, value));
   }
 
   /** Returns a task, perhaps without its payload and its steps. Do not change such a task. */
   Optional<TaskRow> findBrief(String id) {
-    return findInHeap(id).or(() -> read(id).map(it -> TaskRowCodec.fromBytes(it, Optional::empty)));
+    Optional<TaskRow> task = findInHeap(id);
+    return task.isPresent()
+        ? task
+        : read(id).map(it -> TaskRowCodec.fromBytes(it, Optional::empty));
   }
 
   Optional<TaskRow> findInHeap(String id) {
@@ -94,7 +98,8 @@ final class TaskTable {
   }
 
   private Optional<Bytes> read(String id) {
-    return read(Table.WAITING, id).or(() -> read(Table.FAILED, id));
+    Optional<Bytes> waiting = read(Table.WAITING, id);
+    return waiting.isPresent() ? waiting : read(Table.FAILED, id);
   }
 
   private Optional<Bytes> read(Table table, String id) {

@@ -290,7 +290,7 @@ final class DeskFixture {
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
       Bytes verdicts = state.apply(entry.get());
       largestEntry = Math.max(largestEntry, verdicts.length());
-      if (state.kinds().total().open() <= MAX_CHECKED) {
+      if (state.kinds().openTasks() <= MAX_CHECKED) {
         state.checkInvariants();
       }
       desk.committed(verdicts);

@@ -116,12 +116,12 @@ class ListsTest {
   @Test
   void readsOnlyThePagesThatItNeeds() {
     DeskFixture desk = new DeskFixture(DeskFixture.settings(64 << 20));
-    for (int i = 0; i < 250; i++) {
-      desk.submit("order-" + (1_000 + i), DeskFixture.spec().build(), "x".repeat(4_000));
+    for (int i = 0; i < 500; i++) {
+      desk.submit("order-" + (1_000 + i), DeskFixture.spec().build(), "x".repeat(1_000));
       desk.call(new Call.Cancel(desk.nextCall(), "order-" + (1_000 + i)));
     }
     desk.restart();
-    assertEquals(16, desk.disk.size(Table.PAGES));
+    assertEquals(9, desk.disk.size(Table.PAGES));
     long before = desk.disk.reads;
 
     desk.call(

@@ -57,7 +57,7 @@ class TaskGroupWaitersTest {
     desk.submitToGroup("other", "h");
     desk.call(new Call.CancelGroup(desk.nextCall(), "g"));
     assertEquals(2, answer().cancelled());
-    assertEquals(1, desk.state.kinds().total().open());
+    assertEquals(1, desk.state.kinds().openTasks());
   }
 
   @Test
