@@ -1,5 +1,6 @@
 package dev.mesh.cli;
 
+import dev.mesh.cli.bench.BenchBacklogCommand;
 import dev.mesh.cli.bench.BenchJournalCommand;
 import dev.mesh.cli.bench.BenchLocksCommand;
 import dev.mesh.cli.bench.BenchMemoryCommand;
@@ -18,12 +19,14 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     description = "Measure a part of the mesh on this machine.",
-    synopsisSubcommandLabel = "(journal | raft | pbft | tasks | locks | memory | restart | gossip)",
+    synopsisSubcommandLabel =
+        "(journal | raft | pbft | tasks | backlog | locks | memory | restart | gossip)",
     subcommands = {
       BenchJournalCommand.class,
       BenchRaftCommand.class,
       BenchPbftCommand.class,
       BenchTasksCommand.class,
+      BenchBacklogCommand.class,
       BenchLocksCommand.class,
       BenchMemoryCommand.class,
       BenchRestartCommand.class,
@@ -37,6 +40,6 @@ final class BenchCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "name a benchmark: journal, raft, pbft, tasks, locks, memory, restart or gossip");
+        "name a benchmark: journal, raft, pbft, tasks, backlog, locks, memory, restart or gossip");
   }
 }

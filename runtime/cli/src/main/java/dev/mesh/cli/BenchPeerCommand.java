@@ -1,6 +1,7 @@
 package dev.mesh.cli;
 
 import dev.mesh.Mesh;
+import dev.mesh.cli.bench.Backlog;
 import dev.mesh.cli.bench.BenchCounter;
 import dev.mesh.cli.bench.BenchMemoryCommand;
 import dev.mesh.cli.bench.BenchServer;
@@ -29,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -60,6 +62,11 @@ final class BenchPeerCommand extends UpCommand {
           "For each request, run a task with N durable steps instead of incrementing the counter.")
   private Integer taskSteps;
 
+  @Option(
+      names = "--backlog",
+      description = "At a second port, add a waiting task for each request.")
+  private Optional<Backlog> backlog = Optional.empty();
+
   @Option(names = "--puts", description = "For each request, write a value to the shared memory.")
   private boolean puts;
 
@@ -88,9 +95,13 @@ final class BenchPeerCommand extends UpCommand {
         .whenCompleteAsync(
             (counter, failure) -> {
               if (failure == null) {
-                writePort(
-                    new BenchServer(
-                        counter.loop(), service(mesh, counter), () -> store.stats().syncs()));
+                LongSupplier syncs = () -> store.stats().syncs();
+                backlog.ifPresent(
+                    it ->
+                        writePort(
+                            name() + Backlog.PORT_SUFFIX,
+                            new BenchServer(counter.loop(), it.service(mesh.tasks()), syncs)));
+                writePort(name(), new BenchServer(counter.loop(), service(mesh, counter), syncs));
               } else {
                 Console.of(spec())
                     .report("mesh: cannot replicate the counter: " + Failures.describe(failure));
@@ -171,11 +182,11 @@ final class BenchPeerCommand extends UpCommand {
   }
 
   /** Writes the port file with an atomic move, so that no reader sees a half-written file. */
-  private void writePort(BenchServer server) {
+  private void writePort(String file, BenchServer server) {
     try {
-      Path written = ports.resolve(name() + ".new");
+      Path written = ports.resolve(file + ".new");
       Files.writeString(written, Integer.toString(server.port()));
-      Files.move(written, ports.resolve(name()), StandardCopyOption.ATOMIC_MOVE);
+      Files.move(written, ports.resolve(file), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write the server's port to " + ports, e);
     }

@@ -46,6 +46,13 @@ final class BenchMesh implements AutoCloseable {
    */
   static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
 
+  /**
+   * The processes of a mesh.
+   *
+   * @param folder the folder for their files, which {@link #close} deletes
+   */
+  record Peers(Path folder, int count, String javaOptions) {}
+
   /** Each peer writes the port of its {@link BenchServer} to a file in this folder. */
   private final Path ports;
 
@@ -59,11 +66,12 @@ final class BenchMesh implements AutoCloseable {
    * @param options further options of each peer
    */
   BenchMesh(boolean secure, String settings, String... options) {
-    this(Folders.createTemporary("bench"), REPLICAS, secure, settings, options);
+    this(new Peers(Folders.createTemporary("bench"), REPLICAS, ""), secure, settings, options);
   }
 
-  /** Prepares any number of peers in a folder, which {@link #close} deletes. */
-  BenchMesh(Path folder, int count, boolean secure, String settings, String... options) {
+  /** Prepares any number of peers. */
+  BenchMesh(Peers peers, boolean secure, String settings, String... options) {
+    Path folder = peers.folder();
     ports = folder.resolve("ports");
     Folders.create(ports);
     List<String> command = new ArrayList<>();
@@ -74,9 +82,9 @@ final class BenchMesh implements AutoCloseable {
     mesh =
         new LocalMesh(
             command,
-            "",
+            peers.javaOptions(),
             folder,
-            count,
+            peers.count(),
             NO_EXECUTION_LOG + settings,
             keys.map(Credentials::of).orElse(Credentials.NONE));
     mesh.onSignal(mesh::stop);
@@ -149,7 +157,7 @@ final class BenchMesh implements AutoCloseable {
     run(port, outstanding, options.payload).warmUp(options.warmUp(MAX_WARM_UP));
   }
 
-  private SteadyRun run(IntSupplier port, int outstanding, int payloadBytes) {
+  SteadyRun run(IntSupplier port, int outstanding, int payloadBytes) {
     return new SteadyRun(
         new BenchClient(port, outstanding, payloadBytes),
         new SteadyRun.Usage(mesh::processorTimes, this::syncs));
@@ -184,7 +192,16 @@ final class BenchMesh implements AutoCloseable {
 
   /** Returns the port of a peer's server; empty until the server runs. */
   OptionalInt port(int peer) {
-    Path file = ports.resolve(mesh.name(peer));
+    return readPort(ports.resolve(mesh.name(peer)));
+  }
+
+  /** Waits until a peer serves, and returns the port at which it adds to the {@link Backlog}. */
+  int awaitBacklogPort(int peer) {
+    awaitPort(peer);
+    return readPort(ports.resolve(mesh.name(peer) + Backlog.PORT_SUFFIX)).orElseThrow();
+  }
+
+  private static OptionalInt readPort(Path file) {
     try {
       return Files.exists(file)
           ? OptionalInt.of(Integer.parseInt(Files.readString(file)))

@@ -70,7 +70,9 @@ public final class BenchPbftCommand implements Callable<Integer> {
     Path list = folder.resolve("trust-list");
     Config shared = ConfigFactory.parseMap(Map.of("mesh.pbft.trust-list", list.toString()));
     String settings = "mesh " + shared.getObject("mesh").render(ConfigRenderOptions.concise());
-    try (BenchMesh mesh = new BenchMesh(folder, REPLICAS, false, settings, "--protocol=PBFT")) {
+    try (BenchMesh mesh =
+        new BenchMesh(
+            new BenchMesh.Peers(folder, REPLICAS, ""), false, settings, "--protocol=PBFT")) {
       Files.write(list, trustList(mesh.peers()));
       mesh.start();
       IntStream.range(0, REPLICAS).forEach(mesh::awaitPort);

@@ -146,8 +146,7 @@ public final class BenchTasksCommand implements Callable<Integer> {
             .formatted(ledgers.orElse(1), BenchMesh.REPLICAS);
     try (BenchMesh mesh =
         new BenchMesh(
-            Folders.createTemporary("bench"),
-            peers.orElse(PEERS),
+            new BenchMesh.Peers(Folders.createTemporary("bench"), peers.orElse(PEERS), ""),
             secure,
             settings,
             "--task-steps",
