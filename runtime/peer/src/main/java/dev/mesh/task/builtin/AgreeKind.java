@@ -1,24 +1,17 @@
 package dev.mesh.task.builtin;
 
 import dev.mesh.events.Offence;
-import dev.mesh.persistence.Stages;
+import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
-import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
-import dev.mesh.task.TasksException;
-import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.builtin.Verification.Look;
+import dev.mesh.task.builtin.Verification.Stage;
 import dev.mesh.task.service.VerifiedTask;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -26,7 +19,8 @@ import java.util.function.Consumer;
 /**
  * Verified execution: submits a run for each of several different peers, and compares their
  * results. The handler checks the runs from time to time, and holds no slot in between. It never
- * waits for one particular run, because a faulty peer may never finish.
+ * waits for one particular run, because a faulty peer may never finish. {@link Verification} keeps
+ * the copies of the runs, and {@link ComparedRuns} has the rules.
  */
 public final class AgreeKind implements TaskHandler {
   /**
@@ -48,12 +42,6 @@ public final class AgreeKind implements TaskHandler {
 
   private static final long GRACE_PAUSE_MILLIS = 250;
 
-  enum Stage {
-    RUNNING,
-    AGREED,
-    ENDED
-  }
-
   private final Tasks tasks;
   private final Consumer<Offence> onDissent;
 
@@ -71,73 +59,55 @@ public final class AgreeKind implements TaskHandler {
             "name",
             String.class,
             () -> "%s:%08x-".formatted(context.id(), new SecureRandom().nextInt()));
+    Verification runs = new Verification(tasks, task, prefix);
+    follow(context, runs);
+    runs.read();
+    return CompletableFuture.completedStage(conclude(context.id(), prefix, runs).toArray());
+  }
+
+  /** Looks at the runs until they have ended, or have agreed for a while. */
+  private static void follow(TaskContext context, Verification runs) throws Exception {
     int gracePauses = 0;
+    int latestLoss = 0;
     for (int look = 0; look < MAX_CHECKS && gracePauses < GRACE_PAUSES; look++) {
-      Stage stage =
-          context.step("look-" + look, Stage.class, () -> look(prefix, task, context.deadline()));
-      if (stage == Stage.ENDED) {
-        break;
+      byte[] step =
+          context.step(
+              "look-" + look, () -> JsonValues.write(runs.look(context.deadline())).toArray());
+      Look found = Look.read(Bytes.wrap(step));
+      runs.remember(found);
+      if (found.stage() == Stage.ENDED) {
+        return;
+      } else if (runs.hasLargeResult()) {
+        // The result is only in this heap, so the handler must not sleep.
+        runs.awaitOpenRuns(Duration.ofMillis(GRACE_PAUSES * GRACE_PAUSE_MILLIS));
+        return;
       }
-      gracePauses += stage == Stage.AGREED ? 1 : 0;
-      long pauseMillis =
-          (long) Math.min(FIRST_PAUSE_MILLIS * Math.pow(PAUSE_GROWTH, look), LONGEST_PAUSE_MILLIS);
-      context.sleep(Duration.ofMillis(stage == Stage.AGREED ? GRACE_PAUSE_MILLIS : pauseMillis));
-    }
-    return CompletableFuture.completedStage(conclude(context.id(), read(prefix, task)).toArray());
-  }
-
-  private Stage look(String prefix, VerifiedTask task, Optional<Instant> deadline)
-      throws InterruptedException {
-    try {
-      ComparedRuns runs = read(prefix, task);
-      while (runs.needsAnother()) {
-        Stages.await(tasks.enqueue(task.run(nextId(prefix, runs.runs()), runs.peers(), deadline)));
-        runs = read(prefix, task);
-      }
-      if (runs.open().isEmpty()) {
-        return Stage.ENDED;
-      }
-      return runs.agreed().isPresent() ? Stage.AGREED : Stage.RUNNING;
-    } catch (TasksException e) {
-      if (!e.code().isTemporary()) {
-        throw new PermanentFailure(e.getMessage());
-      }
-      return Stage.RUNNING;
+      gracePauses += found.stage() == Stage.AGREED ? 1 : 0;
+      // A lost run shows that the pauses were longer than the retention, so they begin again.
+      latestLoss = found.changed().stream().anyMatch(RunCopy::wasLost) ? look : latestLoss;
+      double pauseMillis = FIRST_PAUSE_MILLIS * Math.pow(PAUSE_GROWTH, look - latestLoss);
+      context.sleep(
+          Duration.ofMillis(
+              found.stage() == Stage.AGREED
+                  ? GRACE_PAUSE_MILLIS
+                  : (long) Math.min(pauseMillis, LONGEST_PAUSE_MILLIS)));
     }
   }
 
-  private ComparedRuns read(String prefix, VerifiedTask task) throws InterruptedException {
-    List<TaskView> runs = new ArrayList<>();
-    try {
-      while (runs.size() < 2 * task.agreement().of()) {
-        runs.add(Stages.await(tasks.get(nextId(prefix, runs))));
-      }
-    } catch (TasksException e) {
-      if (e.code() != Code.NOT_FOUND) {
-        throw e;
-      }
-    }
-    return new ComparedRuns(task.agreement(), runs);
-  }
-
-  private static String nextId(String prefix, List<TaskView> runs) {
-    return prefix + (runs.size() + 1);
-  }
-
-  private Bytes conclude(String id, ComparedRuns runs) {
-    runs.open().forEach(run -> tasks.cancel(run.id()));
+  private Bytes conclude(String id, String prefix, Verification runs) {
+    runs.cancelOpenRuns();
+    ComparedRuns compared = runs.compared();
     if (runs.agreed().isEmpty()) {
       throw new PermanentFailure(
           "no %d peers have returned the same result (%s); compare these runs, then submit the task under a new id"
-              .formatted(runs.rule().matching(), runs.describe()));
+              .formatted(compared.rule().matching(), compared.describe(prefix)));
     }
-    Bytes agreed = runs.agreed().orElseThrow();
-    Map<PeerId, Bytes> dissent = runs.resultsByPeer();
-    dissent.values().removeIf(agreed::equals);
     String detail = "its result of task '%s' differs from the agreed one".formatted(id);
-    dissent.forEach(
-        (peer, result) ->
-            onDissent.accept(new Offence(Offence.Kind.DISSENT, peer, detail, result)));
-    return agreed;
+    compared
+        .dissent()
+        .forEach(
+            (peer, run) ->
+                onDissent.accept(new Offence(Offence.Kind.DISSENT, peer, detail, run.proof())));
+    return runs.agreed().orElseThrow();
   }
 }

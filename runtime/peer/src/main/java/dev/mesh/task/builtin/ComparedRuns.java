@@ -1,10 +1,8 @@
 package dev.mesh.task.builtin;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Agreement;
-import dev.mesh.task.TaskView;
-import java.util.Collection;
+import dev.mesh.task.TaskStatus;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -17,26 +15,38 @@ import java.util.stream.Collectors;
  * The runs of a verified task at one moment. Each peer counts only once, even if it has taken over
  * the run of another peer.
  */
-record ComparedRuns(Agreement rule, List<TaskView> runs) {
-  /** Returns the result on which enough different peers agree. */
-  Optional<Bytes> agreed() {
-    Collection<Bytes> results = resultsByPeer().values();
-    return results.stream()
-        .filter(it -> Collections.frequency(results, it) >= rule.matching())
+record ComparedRuns(Agreement rule, List<RunCopy> runs) {
+
+  /** Returns the digest of the result on which enough different peers agree. */
+  Optional<String> agreed() {
+    List<String> digests =
+        completedByPeer().values().stream().flatMap(it -> it.digest().stream()).toList();
+    return digests.stream()
+        .filter(it -> Collections.frequency(digests, it) >= rule.matching())
         .findFirst();
   }
 
-  Map<PeerId, Bytes> resultsByPeer() {
-    Map<PeerId, Bytes> results = new TreeMap<>();
-    runs.forEach(
-        run ->
-            run.result()
-                .ifPresent(result -> results.putIfAbsent(run.peer().orElseThrow(), result)));
-    return results;
+  /** Returns the runs whose results differ from the agreed one. */
+  Map<PeerId, RunCopy> dissent() {
+    Optional<String> agreed = agreed();
+    Map<PeerId, RunCopy> dissent = completedByPeer();
+    dissent.values().removeIf(run -> run.digest().equals(agreed));
+    return dissent;
+  }
+
+  private Map<PeerId, RunCopy> completedByPeer() {
+    Map<PeerId, RunCopy> first = new TreeMap<>();
+    runs.stream()
+        .filter(run -> run.digest().isPresent())
+        .forEach(run -> first.putIfAbsent(new PeerId(run.peer().orElseThrow()), run));
+    return first;
   }
 
   Set<PeerId> peers() {
-    return runs.stream().flatMap(run -> run.peer().stream()).collect(Collectors.toSet());
+    return runs.stream()
+        .flatMap(run -> run.peer().stream())
+        .map(PeerId::new)
+        .collect(Collectors.toSet());
   }
 
   /**
@@ -46,21 +56,25 @@ record ComparedRuns(Agreement rule, List<TaskView> runs) {
   boolean needsAnother() {
     return peers().size() < rule.of()
         && runs.size() < 2 * rule.of()
-        && runs.stream().allMatch(run -> run.peer().isPresent());
+        && runs.stream().allMatch(run -> run.peer().isPresent() || run.wasLost());
   }
 
-  List<TaskView> open() {
-    return runs.stream().filter(run -> !run.status().terminal()).toList();
+  List<RunCopy> open() {
+    return runs.stream().filter(run -> !run.hasEnded()).toList();
   }
 
-  String describe() {
+  /**
+   * @param prefix the id of each run, without its number
+   */
+  String describe(String prefix) {
     return runs.stream()
         .map(
             run ->
-                "%s is %s%s"
+                "%s%d is %s%s"
                     .formatted(
-                        run.id(),
-                        run.status().text(),
+                        prefix,
+                        run.number(),
+                        run.status().map(TaskStatus::text).orElse("no longer kept"),
                         run.peer().map(" at %s"::formatted).orElse("")))
         .collect(Collectors.joining(", "));
   }

@@ -55,7 +55,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
     return read(Bytes.wrap(wrapped.payload()));
   }
 
-  private static VerifiedTask read(Bytes wrapped) {
+  public static VerifiedTask read(Bytes wrapped) {
     BinaryReader in = new BinaryReader(wrapped);
     return new VerifiedTask(JsonValues.read(in.bytes(), Terms.class), in.bytes());
   }

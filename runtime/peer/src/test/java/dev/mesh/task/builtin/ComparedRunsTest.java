@@ -20,10 +20,12 @@ class ComparedRunsTest {
   private static ComparedRuns twoOfThree(String... runs) {
     return new ComparedRuns(
         new Agreement(3, 2),
-        Stream.of(runs).map(it -> completed(it.substring(0, 1), it.substring(2))).toList());
+        Stream.of(runs)
+            .map(it -> RunCopy.of(1, completed(it.substring(0, 1), it.substring(2))))
+            .toList());
   }
 
-  private static TaskView completed(String peer, String result) {
+  static TaskView completed(String peer, String result) {
     return new TaskView(
         "id",
         "kind",
@@ -40,7 +42,7 @@ class ComparedRunsTest {
     assertEquals(Optional.empty(), twoOfThree("a=lie", "a=lie", "b=truth").agreed());
     assertTrue(twoOfThree("a=lie", "a=lie", "b=truth").needsAnother());
     assertEquals(
-        Optional.of(Bytes.utf8("truth")),
+        RunCopy.of(1, completed("c", "truth")).digest(),
         twoOfThree("a=lie", "a=lie", "b=truth", "c=truth").agreed());
   }
 
