@@ -27,7 +27,8 @@ import java.util.concurrent.Callable;
  * error as the step's result.
  *
  * <p>Steps run one after the other. Each needs a unique name of 1 to 100 characters of {@code
- * [A-Za-z0-9._-]}. A task can have 1,000 steps with 128 KiB of results, and 1,000 signals.
+ * [A-Za-z0-9._-]}. A task can have 1,000 steps with 128 KiB of results, and 1,000 signals with 257
+ * KiB.
  *
  * <p>{@link #sleep}, {@link #signal} and {@link #run} end the present run with an {@link Error},
  * which a handler must not catch. The task then needs neither a thread nor a slot until its wait is

@@ -88,7 +88,7 @@ class HttpServerTest extends RouteTest {
   void hasValidDefaultSettings() {
     HttpSettings settings = HttpSettings.of(ConfigFactory.defaultReference());
     assertEquals("127.0.0.1", settings.host());
-    assertEquals(1 << 20, settings.maxBody());
+    assertEquals(2 << 20, settings.maxBody());
   }
 
   @ParameterizedTest

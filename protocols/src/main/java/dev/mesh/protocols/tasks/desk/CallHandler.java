@@ -190,7 +190,7 @@ final class CallHandler {
           } else {
             String message =
                 "task '%s' has no room for the signal '%s': a task can have %d signals with %d bytes"
-                    .formatted(call.id(), call.name(), Steps.MAX, Steps.MAX_BYTES);
+                    .formatted(call.id(), call.name(), Steps.MAX, Steps.MAX_SIGNAL_BYTES);
             replies.refuse(caller, call, Reason.INVALID, message);
           }
         });

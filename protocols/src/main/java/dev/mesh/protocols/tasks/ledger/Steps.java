@@ -21,11 +21,11 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   /** The maximum number of steps of a task. The same maximum applies to its signals. */
   public static final int MAX = 1_000;
 
-  /**
-   * The maximum size of the names and results of a task's steps, in bytes. The same maximum applies
-   * to its signals.
-   */
+  /** The maximum size of the names and results of a task's steps, in bytes. */
   public static final int MAX_BYTES = 128 * 1024;
+
+  /** The maximum size of the names and values of a task's signals: one largest value fits. */
+  public static final int MAX_SIGNAL_BYTES = 257 * 1024;
 
   public static final Steps NONE = new Steps(List.of(), Optional.empty(), 0);
 
@@ -149,6 +149,11 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
   /** Returns whether there is room for one more step, or for one more signal. */
   public boolean hasRoomFor(Step next) {
+    return hasRoomFor(next, next.isSignal() ? MAX_SIGNAL_BYTES : MAX_BYTES);
+  }
+
+  /** Returns whether there is such room within {@code maxBytes}. */
+  public boolean hasRoomFor(Step next, int maxBytes) {
     int count = 1;
     int bytes = next.bytes();
     for (Step step : finished) {
@@ -157,7 +162,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
         bytes += step.bytes();
       }
     }
-    return count <= MAX && bytes <= MAX_BYTES;
+    return count <= MAX && bytes <= maxBytes;
   }
 
   /** Returns the steps with {@code step} added, unless a step with the same name exists. */

@@ -253,8 +253,9 @@ final class LedgerRules implements Changes {
     Optional<Step> known = steps.find(signal.name());
     if (known.isPresent()) {
       return known.get().result().equals(signal.result()) ? Verdict.EXISTS : Verdict.CONFLICT;
-    } else if (!steps.hasRoomFor(signal)) {
-      return Verdict.TOO_MANY;
+    } else if (!steps.hasRoomFor(
+        signal, entry.isStamped ? Steps.MAX_SIGNAL_BYTES : Steps.MAX_BYTES)) {
+      return Verdict.TOO_MANY; // an entry of data format 4 keeps the verdict that it had
     }
     boolean isAwaited = steps.awaits().filter(it -> it.step().equals(signal.name())).isPresent();
     TaskRow next = task.with(task.record().stepped(signal));

@@ -1,12 +1,18 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.Urls;
+import dev.mesh.persistence.Failures;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh signal}: sends a signal to a task whose handler waits for it. */
@@ -33,10 +39,30 @@ public final class SignalCommand implements Runnable {
       description = "The value for the handler. Default: empty.")
   private String value;
 
+  @Option(
+      names = "--file",
+      paramLabel = "FILE",
+      description = "Send the content of this file as the value.")
+  private Path file;
+
   @Override
   public void run() {
     String path = "/v1/tasks/%s/signals/%s".formatted(Urls.encode(id), Urls.encode(name));
-    JsonNode task = mesh.client().post(path, value.getBytes(StandardCharsets.UTF_8));
+    JsonNode task = mesh.client().post(path, content());
     mesh.print(task, "task %s has the signal; it is %s".formatted(id, TaskText.status(task)));
+  }
+
+  private byte[] content() {
+    if (file == null) {
+      return value.getBytes(StandardCharsets.UTF_8);
+    } else if (!value.isEmpty()) {
+      throw CliException.wrongUsage("VALUE and --file exclude each other; give only one");
+    }
+    try {
+      return Files.readAllBytes(file);
+    } catch (IOException e) {
+      throw CliException.wrongUsage(
+          "cannot read --file %s: %s".formatted(file, Failures.describe(e)));
+    }
   }
 }

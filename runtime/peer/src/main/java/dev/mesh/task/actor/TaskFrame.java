@@ -43,9 +43,7 @@ sealed interface TaskFrame {
   /** The reply of a peer that has no desk for the ledger, with the leader that it knows. */
   record NotLeading(Optional<PeerId> leader) implements TaskFrame {}
 
-  /**
-   * The size at which a frame is split into parts. The last item of a part may go beyond this size.
-   */
+  /** The size at which a frame is split into parts. Only a part with one item can be larger. */
   int PART_BYTES = 256 * 1024;
 
   /** The approximate size of an item without its payload or result. */
@@ -139,16 +137,15 @@ sealed interface TaskFrame {
     int first = 0;
     int size = 0;
     for (int i = 0; i < items.size(); i++) {
-      size += ITEM_BYTES + bytes.applyAsInt(items.get(i));
-      if (size >= PART_BYTES) {
-        parts.add(items.subList(first, i + 1));
-        first = i + 1;
+      int more = ITEM_BYTES + bytes.applyAsInt(items.get(i));
+      if (i > first && size + more > PART_BYTES) {
+        parts.add(items.subList(first, i));
+        first = i;
         size = 0;
       }
+      size += more;
     }
-    if (first < items.size() || items.isEmpty()) {
-      parts.add(items.subList(first, items.size()));
-    }
+    parts.add(items.subList(first, items.size()));
     return parts;
   }
 

@@ -18,6 +18,7 @@ import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The messages between peers about tasks. */
@@ -82,5 +83,18 @@ class TaskFrameTest {
     TaskFrame unknown =
         new TaskFrame.Work(3, Orders.askingForBid(new WorkerId(new PeerId("a"), 7)));
     assertEquals(List.of(unknown), sent(unknown));
+  }
+
+  @Test
+  void sendsTheLargestTaskInAPartOfItsOwn() {
+    Bytes largest = Bytes.wrap(new byte[256 * 1024]);
+    List<Result> results =
+        Stream.of(Bytes.wrap(new byte[255 * 1024]), largest, LARGE)
+            .map(output -> new Result("t", 1, 0, Outcome.SUCCESS, output))
+            .toList();
+    WorkerId worker = new WorkerId(new PeerId("a"), 1);
+    WorkerReport report =
+        new WorkerReport(worker, Optional.empty(), 1, 1, results, List.of(), List.of());
+    assertEquals(3, sent(new TaskFrame.Report(report)).size());
   }
 }

@@ -316,6 +316,16 @@ class MeshTasksTest {
   }
 
   @Test
+  void aSignalCanBeAsLargeAsAPayload() throws Exception {
+    byte[] largest = new byte[256 * 1024];
+    tasks.handle("relay", context -> CompletableFuture.completedStage(context.signal("data")));
+    get(tasks.enqueue(Task.of("relay").id("relay").payload(largest)));
+    get(tasks.signal("relay", "data", largest));
+    TaskView ended = get(tasks.await("relay", Duration.ofSeconds(60)));
+    assertEquals(largest.length, ended.result().orElseThrow().length());
+  }
+
+  @Test
   void countsMoreKindsThanFitIntoOneAnswer() throws Exception {
     get(
         tasks.enqueueAll(
