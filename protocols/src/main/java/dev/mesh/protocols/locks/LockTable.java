@@ -257,7 +257,14 @@ public final class LockTable {
     Map<String, String> owners = new TreeMap<>();
     Stream.concat(holders.stream(), waiting.stream())
         .forEach(claim -> owners.put(claim.session(), sessions.get(claim.session()).owner));
-    return new LockView(name, lock.all, holders, waiting, owners);
+    return new LockView(
+        name,
+        lock.all,
+        holders,
+        waiting,
+        owners,
+        lock.holders().size() - holders.size(),
+        lock.waiting().size() - waiting.size());
   }
 
   // ---- snapshots

@@ -122,10 +122,14 @@ final class LogInspectCommand implements Callable<Integer> {
   }
 
   private void printEntries(Console console, GroupInspection found) {
-    found.entries().stream()
-        .filter(entry -> entry.index() >= from)
-        .limit(limit)
-        .forEach(entry -> printEntry(console, found.group(), entry));
+    List<Entry> entries = found.entries().stream().filter(entry -> entry.index() >= from).toList();
+    entries.stream().limit(limit).forEach(entry -> printEntry(console, found.group(), entry));
+    if (entries.size() > limit) {
+      console.report(
+          "mesh: group %d has %d more entries; go on with --from %d, or raise --limit"
+              .formatted(
+                  found.group().value(), entries.size() - limit, entries.get(limit).index()));
+    }
   }
 
   private void printEntry(Console console, GroupId ofGroup, Entry entry) {

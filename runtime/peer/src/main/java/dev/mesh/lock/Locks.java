@@ -18,8 +18,12 @@ public interface Locks {
   Duration SHORTEST_TIMEOUT = Duration.ofSeconds(2);
   Duration LONGEST_TIMEOUT = Duration.ofMinutes(10);
 
-  /** The maximum number of locks that {@link #list} returns. */
-  int MAX_LIST = 10_000;
+  /**
+   * The number of locks after which {@link #list} used to end.
+   *
+   * @deprecated the list has all locks
+   */
+  @Deprecated int MAX_LIST = 10_000;
 
   /** Returns the time-out of this peer's own session, {@code mesh.locks.session-timeout}. */
   Duration defaultTimeout();
@@ -58,7 +62,7 @@ public interface Locks {
    */
   CompletionStage<Void> release(String session, String name, long token);
 
-  /** Returns the locks in use, in the order of their names, with their holders and waiters. */
+  /** Returns all locks in use, in the order of their names, with their holders and waiters. */
   CompletionStage<List<LockView>> list();
 
   /** Returns the holders and waiters of one lock; empty if it is free. */

@@ -153,6 +153,12 @@ final class LockRoutes {
     lock.holders().forEach(it -> write(it, lock, holders.addObject()).put("token", it.token()));
     ArrayNode waiting = json.putArray("waiting");
     lock.waiting().forEach(it -> write(it, lock, waiting.addObject()));
+    if (lock.moreHolders() > 0) {
+      json.put("moreHolders", lock.moreHolders());
+    }
+    if (lock.moreWaiting() > 0) {
+      json.put("moreWaiting", lock.moreWaiting());
+    }
     return json;
   }
 

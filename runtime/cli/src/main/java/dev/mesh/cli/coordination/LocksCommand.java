@@ -20,7 +20,9 @@ public final class LocksCommand implements Runnable {
     Table table = new Table("lock", "state", "owner", "token", "since", "session");
     for (JsonNode lock : locks) {
       addAll(table, lock, "holders", "held");
+      addRest(table, lock, "moreHolders", "held");
       addAll(table, lock, "waiting", "waits");
+      addRest(table, lock, "moreWaiting", "waits");
     }
     mesh.print(locks, String.join("\n", table.lines()));
   }
@@ -34,6 +36,13 @@ public final class LocksCommand implements Runnable {
           claim.path("token").asText("-"),
           claim.path("since").asText(),
           claim.path("session").asText());
+    }
+  }
+
+  private static void addRest(Table table, JsonNode lock, String field, String state) {
+    if (lock.has(field)) {
+      table.row(
+          lock.path("name").asText(), state, "(%s more)".formatted(lock.get(field)), "-", "-", "-");
     }
   }
 }

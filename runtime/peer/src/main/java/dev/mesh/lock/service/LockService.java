@@ -349,9 +349,9 @@ public final class LockService implements Locks {
     return read(new LockQuery.LocksAfter(name))
         .thenCompose(
             in ->
-                found.addAll(in.list(LockView::readFrom)) && found.size() < MAX_LIST
+                found.addAll(in.list(LockView::readFrom))
                     ? listAfter(found.get(found.size() - 1).name(), found)
-                    : CompletableFuture.completedStage(found.stream().limit(MAX_LIST).toList()));
+                    : CompletableFuture.completedStage(List.copyOf(found)));
   }
 
   @Override
