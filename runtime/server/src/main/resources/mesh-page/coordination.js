@@ -28,18 +28,19 @@ export const locks = ({ live }) => [
   el('h1', 'Locks'),
   live('/v1/locks', all => table(all, 'Nobody holds or waits for a lock.', {
     Lock: it => [it.name, it.permits && ` (${it.permits} permits)`],
-    Holders: it => lines(it.holders.map(holder => [claim(holder), `, token ${holder.token}`])),
-    Waiting: it => lines(it.waiting.map((waiter, i) => [`${i + 1}. `, claim(waiter)])),
+    Holders: it => [lines(it.holders.map(holder => [claim(holder), `, token ${holder.token}`])), rest(it.moreHolders)],
+    Waiting: it => [lines(it.waiting.map((waiter, i) => [`${i + 1}. `, claim(waiter)])), rest(it.moreWaiting)],
   })),
 ];
 
+const rest = count => count && el('div.quiet', `and ${count} more`);
 const claim = ({ owner, mode, since }) => [owner, mode === 'shared' && ' (shared)', ' since ', time(since)];
 
 const SHOWN_SCHEDULES = 200;
 
 export const schedules = ({ live }) => [
   el('h1', 'Schedules'),
-  live(`/v1/schedules?limit=${SHOWN_SCHEDULES}`, all => [table(all, 'There are no schedules. “mesh schedule add” makes one.', {
+  live(`/v1/schedules?limit=${SHOWN_SCHEDULES}`, (all, more) => [table(all, 'There are no schedules. “mesh schedule add” makes one.', {
     Schedule: it => it.name,
     When: it => [el('code', it.when), ` ${it.zone}`],
     'Next time': it => it.paused ? 'paused' : time(it.next),
@@ -47,5 +48,5 @@ export const schedules = ({ live }) => [
     Kind: it => it.task.kind,
     'If missed': it => it.missed,
     Overlap: it => it.overlap,
-  }), all.length === SHOWN_SCHEDULES && el('p', `These are the first ${SHOWN_SCHEDULES}. “mesh schedule list” shows all.`)]),
+  }), more && el('p', `These are the first ${all.length}. “mesh schedule list” shows all.`)]),
 ];

@@ -55,9 +55,9 @@ async function connect() {
   }
 }
 
-function update(name, { status, body }) {
+function update(name, { status, body, more }) {
   const part = parts.get(name);
-  fill(part.element, status === 200 ? part.render(body) : part.renderProblem(body.message));
+  fill(part.element, status === 200 ? part.render(body, more) : part.renderProblem(body.message));
   document.body.classList.remove('stale');
 }
 

@@ -28,9 +28,9 @@ export function tasks({ query, live }) {
       form('Open', open, field('Task id', { name: 'id', required: true, pattern: ID })),
       bulk('Cancel', filter, OPEN, cancel),
       bulk('Re-run', filter, ['failed'], retry)),
-    live(listPath({ ...filter, after: query.get('after') }), page => [
+    live(listPath({ ...filter, after: query.get('after') }), (page, more) => [
       list(page),
-      page.length === PAGE && el('p', el('a', { href: address({ ...filter, after: page.at(-1).id }) }, 'Next page')),
+      more && el('p', el('a', { href: address({ ...filter, after: page.at(-1).id }) }, 'Next page')),
     ]),
     el('h2', 'Submit a task'),
     form('Submit', async values => open(await call('POST', '/v1/tasks', values)),
@@ -54,30 +54,46 @@ function bulk(verb, filter, states, change) {
   const chosen = states.filter(status => !filter.status || status === filter.status);
   const scope = `${chosen.join(', ')} tasks of ${filter.group ? `the group ${filter.group}` : 'the whole mesh'}`;
   async function changeAll(values, report) {
-    const ids = await idsOf(filter, chosen);
-    if (!confirm(`${verb} ${ids.length} ${scope}?`)) return '';
+    const found = await tasksOf(filter, chosen);
+    if (!confirm(`${verb} ${found.size} ${scope}?`)) return '';
     let changed = 0;
-    for (let i = 0; i < ids.length; i += PAGE) {
-      const outcomes = await Promise.allSettled(ids.slice(i, i + PAGE).map(change));
+    for (const ids of batches(found)) {
+      const outcomes = await Promise.allSettled(ids.map(change));
       changed += outcomes.filter(it => it.value).length;
       const refusal = outcomes.find(it => it.reason && ![404, 410].includes(it.reason.status));
-      if (refusal) throw new Error(`Stopped after ${changed} of ${ids.length}: ${refusal.reason.message}`);
+      if (refusal) throw new Error(`Stopped after ${changed} of ${found.size}: ${refusal.reason.message}`);
       report(`${changed} so far…`);
     }
-    return `Done: ${changed} of ${ids.length}`;
+    return `Done: ${changed} of ${found.size}`;
   }
   return chosen.length > 0 && form(`${verb} all ${chosen.length > 1 ? 'open' : chosen[0]}`, changeAll);
 }
 
-async function idsOf(filter, states) {
-  const ids = new Set();
+/** Yields the ids in batches. A task comes after the tasks that it needs, or it would fail again. */
+function* batches(needs) {
+  const left = new Set(needs.keys());
+  while (left.size > 0) {
+    const free = [...left].filter(id => !needs.get(id).some(it => left.has(it)));
+    const next = free.length > 0 ? free : [...left];
+    next.forEach(id => left.delete(id));
+    for (let i = 0; i < next.length; i += PAGE) yield next.slice(i, i + PAGE);
+  }
+}
+
+/** Maps the id of each task to the tasks that it needs, if it has failed: its predecessors and its children. */
+async function tasksOf(filter, states) {
+  const needs = new Map();
   for (const status of states) {
     const pageAfter = last => call('GET', listPath({ ...filter, status, limit: 500, after: last?.id }));
     for (let page = await pageAfter(); page.length > 0; page = await pageAfter(page.at(-1))) {
-      page.forEach(it => ids.add(it.id));
+      page.forEach(it => needs.set(it.id, status === 'failed' && it.after || []));
     }
   }
-  return [...ids];
+  for (const [id, earlier] of states.includes('failed') ? needs : []) {
+    const parent = /^(.+):\d+$/.exec(id)?.[1];
+    if (!earlier.includes(parent)) needs.get(parent)?.push(id);
+  }
+  return needs;
 }
 
 export function task({ id: encoded, live }) {
@@ -88,6 +104,8 @@ export function task({ id: encoded, live }) {
       summary(it),
       OPEN.includes(it.status) && form('Cancel', async () => confirm(`Cancel ${id}?`) && await cancel(id) && ''),
       it.status === 'failed' && form('Re-run', async () => await retry(id) && ''),
+      block('Payload', it.payloadDropped ? '(no longer kept)' : it.payload),
+      block('Payload, in Base64', it.payloadBase64),
       block('Result', it.result),
       block('Result, in Base64', it.resultBase64),
       block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error),

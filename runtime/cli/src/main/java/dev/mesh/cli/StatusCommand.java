@@ -3,6 +3,7 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.BacklogText;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
@@ -11,6 +12,7 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
+import dev.mesh.task.TaskCounts;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -103,6 +105,7 @@ final class StatusCommand implements Callable<Integer> {
     } else {
       beginReport(console);
       print(status, console);
+      BacklogText.kinds(status.path("tasks")).forEach(console::print);
       printShards(status.path("shards"), console);
       print(groups, "raft", List.of("leader", "term", "commit", "applied", "lag"), console);
       print(groups, "pbft", List.of("primary", "view", "commit", "applied", "tolerates"), console);
@@ -126,12 +129,15 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   private static void print(ObjectNode status, Console console) {
-    console.print("status  " + status.path("verdict").asText(status.path("status").asText()));
+    console.print("status  " + verdict(status));
     console.print("peer    " + status.path("peer").asText());
     console.print("leader  " + TaskText.orDash(status.path("leader")));
     console.print("peers   %s up of %s".formatted(status.get("peersUp"), status.get("peers")));
     if (status.has("upgrade")) {
       printUpgrade(status.get("upgrade"), console);
+    }
+    if (status.has("verdict")) {
+      BacklogText.summary(status.path("tasks")).forEach(console::print);
     }
     if (status.has("detail")) {
       console.print("detail  " + status.path("detail").asText());
@@ -146,6 +152,15 @@ final class StatusCommand implements Callable<Integer> {
                   ? "yes"
                   : "no, because " + status.path("notSafeBecause").asText()));
     }
+  }
+
+  private static String verdict(ObjectNode status) {
+    String verdict = status.path("verdict").asText(status.path("status").asText());
+    boolean isNearlyFull =
+        status.at("/tasks/all/usedShare").asDouble() >= TaskCounts.Kind.NEARLY_FULL;
+    return verdict.equals("healthy") && isNearlyFull
+        ? "healthy, but the backlog is nearly full"
+        : verdict;
   }
 
   private static void print(String title, JsonNode findings, Console console) {

@@ -95,6 +95,9 @@ final class Routes {
         .body("application/x-ndjson", "{'kind':'echo'}\n{'kind':1}\n")
         .expect(200);
     both("GET /v1/tasks?status=completed&group=g&limit=10&after=a");
+    peer.ok("GET /v1/tasks?kind=echo&since=1h&until=2100-01-01T00:00:00Z&newestFirst=true&limit=1");
+    both("GET /v1/tasks/{id=t1}");
+    both("GET /v1/counts");
     both("GET /v1/tasks?ids=t1,unknown&wait=1s");
     both("GET /v1/tasks/{id=t1}/handler");
   }
@@ -353,7 +356,7 @@ final class Routes {
   }
 
   private void bounds() {
-    peer.call("POST /v1/tasks").body("application/json", " ".repeat((1 << 20) + 1)).expect(413);
+    peer.call("POST /v1/tasks").body("application/json", " ".repeat((2 << 20) + 1)).expect(413);
     peer.call("GET /v1/tasks?after=" + "a".repeat(70_000)).expect(414);
     peer.call("POST /v1/tasks").header("tracestate", "a".repeat(40_000)).expect(431);
     unrecorded.call("GET /v1/tasks").header("Origin", "https://example.org").expect(403);

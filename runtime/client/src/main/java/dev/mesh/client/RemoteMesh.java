@@ -1,12 +1,13 @@
 package dev.mesh.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskSearch;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -72,16 +73,31 @@ public record RemoteMesh(MeshClient client) {
   }
 
   private static byte[] resultOf(JsonNode task) {
-    if (task.has("resultBase64")) {
-      return Base64.getDecoder().decode(task.path("resultBase64").asText());
-    } else if (task.has("result")) {
-      return task.path("result").asText().getBytes(UTF_8);
+    Optional<byte[]> result = TaskAnswers.bytes(task, "result");
+    if (result.isPresent()) {
+      return result.get();
     }
     String error = task.has("error") ? ": " + task.path("error").asText() : "";
     throw new ClientException(
         Reason.FAILED,
         "task '%s' has ended as %s%s"
             .formatted(task.path("id").asText(), task.path("status").asText(), error));
+  }
+
+  /** Returns the present state of a task, with its payload and its times. */
+  public TaskDetails describe(String id) {
+    return TaskAnswers.details(client.get("/v1/tasks/" + Urls.encode(id)));
+  }
+
+  /** Returns a page of the tasks that match, and a cursor if there are more. */
+  public TaskPage search(TaskSearch search) {
+    Page page = Page.read(client, Urls.tasks(search));
+    return new TaskPage(page.items().valueStream().map(TaskAnswers::details).toList(), page.next());
+  }
+
+  /** Returns the numbers of tasks by kind and state. */
+  public TaskCounts counts() {
+    return TaskAnswers.counts(client.get("/v1/counts"));
   }
 
   /** Reads a value of the shared memory, linearizably. */

@@ -1,5 +1,6 @@
 package dev.mesh.client;
 
+import dev.mesh.task.TaskSearch;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import org.apiguardian.api.API;
@@ -26,5 +27,18 @@ public final class Urls {
           "'%.100s' has half of a surrogate pair; send whole characters".formatted(text));
     }
     return text;
+  }
+
+  /** Returns the path and the query that ask a peer for a page of tasks. */
+  public static String tasks(TaskSearch search) {
+    StringBuilder path = new StringBuilder("/v1/tasks?limit=").append(search.limit());
+    search.status().ifPresent(it -> path.append("&status=").append(it.text()));
+    search.kind().ifPresent(it -> path.append("&kind=").append(it));
+    search.group().ifPresent(it -> path.append("&group=").append(it));
+    search.since().ifPresent(it -> path.append("&since=").append(it));
+    search.until().ifPresent(it -> path.append("&until=").append(it));
+    path.append(search.isNewestFirst() ? "&newestFirst=true" : "");
+    search.after().ifPresent(it -> path.append("&after=").append(encode(it)));
+    return path.toString();
   }
 }

@@ -29,7 +29,8 @@ public record TaskCounts(List<Kind> kinds, Retention retention) {
       Duration oldestWait,
       long openBytes,
       double usedShare) {
-    private static final double NEARLY_FULL = 0.8;
+    /** The used share from which the status warns. */
+    public static final double NEARLY_FULL = 0.8;
 
     /** Returns whether the kind has used 80% of its share of the disk. */
     public boolean isNearlyFull() {

@@ -7,6 +7,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.route.Route;
 import dev.mesh.task.Tasks;
 import java.util.List;
@@ -14,7 +15,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The routes below {@code /v1/kinds}: pause a kind of task, so that its waiting tasks do not start,
- * and resume the kind. Each answer lists the kinds that are paused.
+ * and resume the kind. Each answer lists the kinds that are paused. The route {@code /v1/counts}
+ * counts the tasks of each kind.
  */
 final class KindRoutes {
   private final MeshApi mesh;
@@ -26,6 +28,9 @@ final class KindRoutes {
   List<Route> routes() {
     return List.of(
         Route.get("/v1/kinds", call -> answer(tasks().paused())),
+        Route.get(
+            "/v1/counts",
+            call -> tasks().counts().thenApply(CountsJson::write).thenApply(JsonResponses::ok)),
         Route.post("/v1/kinds/{kind}/pause", call -> answer(tasks().pause(call.path("kind"))))
             .needing(Role.ADMIN),
         Route.post("/v1/kinds/{kind}/resume", call -> answer(tasks().resume(call.path("kind"))))

@@ -137,6 +137,9 @@ final class LiveRoutes {
         JsonResponses.object()
             .put("status", answer.status())
             .putRawValue("body", new RawValue(json));
+    if (answer.headers().containsKey("Link")) {
+      data.put("more", true);
+    }
     return ServerSentEvents.event(name, Optional.empty(), data);
   }
 }

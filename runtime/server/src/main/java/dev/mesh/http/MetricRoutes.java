@@ -14,6 +14,7 @@ import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Prometheus;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.TaskCounts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +63,7 @@ final class MetricRoutes implements AutoCloseable {
             "/v1/metrics", Route.atOnce(call -> JsonResponses.ok(Metric.json(mesh.metrics())))),
         reportAs("/v1/history", Report::history),
         reportAs("/v1/report", report -> report.json(true)),
-        Route.get("/metrics", call -> CompletableFuture.supplyAsync(this::scrape, threads)));
+        Route.get("/metrics", call -> mesh.countsIfQuick().thenApplyAsync(this::scrape, threads)));
   }
 
   private Route reportAs(String path, Function<Report, JsonNode> form) {
@@ -83,8 +84,8 @@ final class MetricRoutes implements AutoCloseable {
     return mesh.report(timeframe);
   }
 
-  private Response scrape() {
-    return Response.of(200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics())));
+  private Response scrape(Optional<TaskCounts> counts) {
+    return Response.of(200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics(), counts)));
   }
 
   private synchronized Prometheus prometheus() {

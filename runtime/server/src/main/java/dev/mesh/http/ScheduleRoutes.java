@@ -153,9 +153,8 @@ final class ScheduleRoutes {
       return JsonResponses.ok(json);
     }
     String last = schedules.get(schedules.size() - 1).schedule().name();
-    return JsonResponses.ok(json)
-        .withHeader(
-            "Link", "</v1/schedules?after=%s&limit=%s>; rel=\"next\"".formatted(last, limit));
+    return JsonResponses.withNextPage(
+        JsonResponses.ok(json), "/v1/schedules?after=%s&limit=%s".formatted(last, limit));
   }
 
   private static JsonNode write(ScheduleStatus status) {

@@ -6,6 +6,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.json.DiagnosisJson;
 import dev.mesh.http.route.Route;
 import java.util.List;
@@ -51,6 +52,12 @@ final class StatusRoutes {
   private CompletionStage<Response> status() {
     return mesh.diagnose()
         .orElseThrow(() -> Problem.starting(mesh.health()))
-        .thenApply(diagnosis -> JsonResponses.ok(DiagnosisJson.write(diagnosis)));
+        .thenApply(DiagnosisJson::write)
+        .thenCombine(
+            mesh.countsIfQuick(),
+            (json, counts) -> {
+              counts.ifPresent(it -> json.set("tasks", CountsJson.brief(it)));
+              return JsonResponses.ok(json);
+            });
   }
 }

@@ -17,6 +17,7 @@ import dev.mesh.http.route.Route;
 import dev.mesh.persistence.Stages;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -30,12 +31,11 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The routes below {@code /v1/tasks}: submit, read, list, cancel, retry and signal tasks. {@link
- * TaskJson} defines the JSON form of a task, and {@link TaskLines} handles the submission of many
- * tasks in one request.
+ * TaskJson} defines the JSON form of a task, {@link TaskListRoute} the lists, and {@link TaskLines}
+ * handles the submission of many tasks in one request.
  */
 final class TaskRoutes {
   private static final int MAX_IDS = 100;
-  private static final long DEFAULT_LIMIT = 100;
 
   private final MeshApi mesh;
   private final HttpSettings settings;
@@ -52,7 +52,17 @@ final class TaskRoutes {
         Route.get(
                 "/v1/tasks",
                 call -> call.query().containsKey("ids") ? readSeveral(call) : list(call))
-            .taking("status", "limit", "after", "group", "ids", "wait"),
+            .taking(
+                "status",
+                "kind",
+                "group",
+                "since",
+                "until",
+                "newestFirst",
+                "limit",
+                "after",
+                "ids",
+                "wait"),
         Route.delete("/v1/tasks/{id}", call -> answer(tasks().cancel(id(call)))),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
         Route.post("/v1/tasks/{id}/retry", call -> answer(tasks().retry(id(call)))),
@@ -134,10 +144,8 @@ final class TaskRoutes {
   }
 
   private CompletionStage<Response> readOne(Call call) {
-    String id = id(call);
-    return find(tasks(), id, call.waitUpTo(settings.maxWait()))
-        .thenApply(
-            view -> JsonResponses.markStale(view.stale(), JsonResponses.ok(TaskJson.write(view))));
+    return TaskJson.read(tasks(), id(call), call.waitUpTo(settings.maxWait()))
+        .thenApply(json -> JsonResponses.markStale(json.has("stale"), JsonResponses.ok(json)));
   }
 
   private static CompletionStage<TaskView> find(Tasks tasks, String id, Optional<Duration> wait) {
@@ -202,21 +210,10 @@ final class TaskRoutes {
   }
 
   private CompletionStage<Response> list(Call call) {
-    Json.refuseUnknownParameters(call.query(), Set.of("status", "limit", "after", "group", "ids"));
-    Tasks.Query wanted =
-        new Tasks.Query(
-            call.parameter("status").map(TaskStatus::parse),
-            call.number("limit", 1, Tasks.MAX_LIST).orElse(DEFAULT_LIMIT).intValue(),
-            call.parameter("after").map(Task::checkId),
-            call.parameter("group").map(Task::checkGroup));
-    return tasks().list(wanted).thenApply(this::write);
-  }
-
-  private Response write(List<TaskView> views) {
-    ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    views.forEach(view -> json.add(TaskJson.write(view).without("history")));
-    boolean stale = isReadOnly() || views.stream().anyMatch(TaskView::stale);
-    return JsonResponses.markStale(stale, JsonResponses.json(200, json));
+    TaskSearch search = TaskListRoute.read(call, mesh.now());
+    return tasks()
+        .search(search)
+        .thenApply(page -> TaskListRoute.write(page, search, isReadOnly()));
   }
 
   private static CompletionStage<Response> answer(CompletionStage<TaskView> task) {

@@ -1,5 +1,6 @@
 package dev.mesh.metrics;
 
+import dev.mesh.task.TaskCounts;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -15,14 +16,15 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Exports the {@link Metric}s, the durations of HTTP requests and the JVM's metrics to Prometheus,
- * using Micrometer. Thread-safe.
+ * Exports the {@link Metric}s, the counts of tasks, the durations of HTTP requests and the JVM's
+ * metrics to Prometheus, using Micrometer. Thread-safe.
  */
 public final class Prometheus implements AutoCloseable {
   private static final Duration[] BUCKETS =
@@ -34,6 +36,7 @@ public final class Prometheus implements AutoCloseable {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final JvmGcMetrics collections = new JvmGcMetrics();
   private final Map<Metric, Meter> meters = new EnumMap<>(Metric.class);
+  private final TaskMeters tasks = new TaskMeters(registry);
   private Map<Metric, Double> values = Map.of();
 
   public Prometheus() {
@@ -64,7 +67,8 @@ public final class Prometheus implements AutoCloseable {
    * Returns the metrics in Prometheus's text format. Omits any {@link Metric} that is not in {@code
    * latest}.
    */
-  public synchronized String scrape(Map<Metric, Double> latest) {
+  public synchronized String scrape(Map<Metric, Double> latest, Optional<TaskCounts> counts) {
+    tasks.update(counts);
     values = latest;
     for (Metric metric : Metric.values()) {
       if (latest.containsKey(metric)) {

@@ -28,6 +28,7 @@ import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.heartbeat.FailureDetector;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
+import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
@@ -55,6 +56,8 @@ final class NodeApi implements MeshApi {
 
   private final PeerServer node;
   private final CachedRead<Diagnosis> diagnoses =
+      new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
+  private final CachedRead<Optional<TaskCounts>> counts =
       new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
 
   NodeApi(PeerServer node) {
@@ -214,7 +217,15 @@ final class NodeApi implements MeshApi {
                 .thenApply(PbftOverview.of(mesh)::addTo)
                 .thenApply(it -> it.with(clockWarnings(mesh)))
                 .thenApply(it -> it.with(shardWarnings(mesh)))
-                .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups));
+                .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups)
+                .thenCombine(
+                    countsIfQuick(),
+                    (it, tasks) -> tasks.map(known -> FullKinds.addTo(it, known)).orElse(it)));
+  }
+
+  @Override
+  public CompletionStage<Optional<TaskCounts>> countsIfQuick() {
+    return counts.get(tasks().isPresent(), MeshApi.super::countsIfQuick);
   }
 
   private static List<Finding> shardWarnings(Mesh mesh) {

@@ -6,9 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.RemoteMesh;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TasksException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -19,6 +23,8 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -311,5 +317,64 @@ class TaskRoutesTest extends RouteTest {
             .POST(BodyPublishers.ofString(lines))
             .build(),
         BodyHandlers.ofString());
+  }
+
+  @Test
+  void aListLinksToItsNextPageOnlyIfThereIsOne() throws Exception {
+    for (String id : List.of("a", "b:1", "c")) {
+      send("POST", "/v1/tasks", "{\"id\":\"%s\",\"kind\":\"echo\"}".formatted(id));
+    }
+    assertEquals(
+        Optional.of("</v1/tasks?limit=2&status=completed&after=b%3A1>; rel=\"next\""),
+        send("GET", "/v1/tasks?status=completed&limit=2", "").headers().firstValue("Link"));
+    assertEquals(
+        Optional.empty(), send("GET", "/v1/tasks?limit=3", "").headers().firstValue("Link"));
+    assertEquals(400, send("GET", "/v1/tasks?since=yesterday", "").statusCode());
+  }
+
+  @Test
+  void onlyAReadWithoutAWaitHasThePayload() throws Exception {
+    send("POST", "/v1/tasks", "{\"id\":\"p\",\"kind\":\"echo\",\"payload\":{\"n\":1.10}}");
+    assertEquals("{\"n\":1.10}", json(send("GET", "/v1/tasks/p", "")).path("payload").asText());
+    assertFalse(json(send("GET", "/v1/tasks/p?wait=1s", "")).has("payload"));
+  }
+
+  @Test
+  void theClientReadsDetailsPagesAndCounts() {
+    RemoteMesh remote = RemoteMesh.at(peer.url().toString());
+    byte[] binary = {(byte) 0xff, 0};
+    String first = remote.submit("echo", binary);
+    String second = remote.submit("echo", new byte[0]);
+    assertEquals(
+        peer.fakeTasks().describe(first, Duration.ZERO).toCompletableFuture().join(),
+        remote.describe(first));
+
+    TaskSearch echoes = TaskSearch.all().kind("echo").limit(1);
+    TaskPage one = remote.search(echoes);
+    TaskPage two = remote.search(echoes.after(one.next().orElseThrow()));
+    assertEquals(
+        Set.of(first, second),
+        Set.of(one.tasks().get(0).view().id(), two.tasks().get(0).view().id()));
+    assertEquals(Optional.empty(), two.next());
+
+    TaskCounts.Kind kind =
+        new TaskCounts.Kind(
+            "a",
+            new TaskCounts.States(1, 2, 3, 4, 5, 6),
+            new TaskCounts.Totals(7, 8, 9, 10),
+            Duration.ofMillis(11),
+            12,
+            0.5);
+    TaskCounts counts = new TaskCounts(List.of(kind), FakeTasks.RETENTION);
+    peer.fakeTasks().answerCounts(CompletableFuture.completedStage(counts));
+    assertEquals(counts, remote.counts());
+  }
+
+  @Test
+  void aScrapeDoesNotWaitForALedgerWithoutALeader() throws Exception {
+    peer.fakeTasks().answerCounts(new CompletableFuture<>());
+    HttpResponse<String> scrape = get("/metrics");
+    assertEquals(200, scrape.statusCode());
+    assertFalse(scrape.body().contains("mesh_task_retention"));
   }
 }

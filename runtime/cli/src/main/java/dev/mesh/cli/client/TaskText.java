@@ -70,12 +70,28 @@ public final class TaskText {
   /** Prints everything that is known about a task. */
   public static void print(Console console, JsonNode task) {
     List<String> fields =
-        List.of("id", "kind", "status", "peer", "attempt", "token", "why", "progress", "error");
+        List.of(
+            "id",
+            "kind",
+            "status",
+            "peer",
+            "attempt",
+            "token",
+            "why",
+            "progress",
+            "error",
+            "group",
+            "submitted",
+            "notBefore",
+            "deadline",
+            "started",
+            "ended");
     for (String field : fields) {
       if (task.has(field)) {
         console.print(String.format("%-9s %s", field, task.path(field).asText()));
       }
     }
+    printInput(console, task);
     if (!task.path("steps").isEmpty()) {
       List<String> steps = new ArrayList<>();
       task.path("steps").forEach(step -> steps.add(step.path("name").asText()));
@@ -103,6 +119,21 @@ public final class TaskText {
     }
     if (task.path("stale").asBoolean()) {
       console.report("mesh: this peer reaches no majority, so this may be out of date");
+    }
+  }
+
+  private static void printInput(Console console, JsonNode task) {
+    if (task.has("after")) {
+      console.print(
+          "after     "
+              + String.join(", ", task.path("after").valueStream().map(JsonNode::asText).toList()));
+    }
+    if (task.path("payloadDropped").asBoolean()) {
+      console.print("payload   (no longer kept)");
+    } else if (task.has("payloadBase64")) {
+      console.print("payload   (base64) " + task.path("payloadBase64").asText());
+    } else if (!task.path("payload").asText().isEmpty()) {
+      console.printData("payload   " + task.path("payload").asText());
     }
   }
 }

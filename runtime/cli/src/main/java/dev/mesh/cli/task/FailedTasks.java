@@ -1,10 +1,13 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /** Finds the failed tasks that the mesh still keeps. */
@@ -14,7 +17,7 @@ final class FailedTasks {
   private FailedTasks() {}
 
   /**
-   * Returns the ids of the failed tasks that match.
+   * Returns the ids of the failed tasks that match, in the {@link RetryOrder}.
    *
    * @param group the task group to search; null to search all tasks
    */
@@ -23,7 +26,7 @@ final class FailedTasks {
         "/v1/tasks?status=failed&limit="
             + PAGE_SIZE
             + (group == null ? "" : "&group=" + Urls.encode(group));
-    List<String> failed = new ArrayList<>();
+    Map<String, List<String>> failed = new LinkedHashMap<>();
     String last = "";
     JsonNode page;
     do {
@@ -31,10 +34,33 @@ final class FailedTasks {
       for (JsonNode task : page) {
         last = task.path("id").asText();
         if (matches.test(task)) {
-          failed.add(last);
+          failed.put(last, predecessors(task));
         }
       }
     } while (page.size() == PAGE_SIZE);
-    return failed;
+    return RetryOrder.of(failed);
+  }
+
+  /** Returns the given ids in the {@link RetryOrder}. */
+  static List<String> ordered(MeshClient client, List<String> ids) {
+    if (ids.size() == 1) {
+      return ids;
+    }
+    Map<String, List<String>> tasks = new LinkedHashMap<>();
+    for (String id : ids) {
+      try {
+        tasks.put(id, predecessors(client.get("/v1/tasks/" + Urls.encode(id))));
+      } catch (ClientException e) {
+        if (ExitCode.of(e) == ExitCode.NO_QUORUM || ExitCode.of(e) == ExitCode.TIMED_OUT) {
+          throw e;
+        }
+        tasks.put(id, List.of()); // the retry of this task reports what is wrong with it
+      }
+    }
+    return RetryOrder.of(tasks);
+  }
+
+  private static List<String> predecessors(JsonNode task) {
+    return task.path("after").valueStream().map(JsonNode::asText).toList();
   }
 }

@@ -22,7 +22,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "retry",
     mixinStandardHelpOptions = true,
-    description = "Run failed tasks again. Each task gets its full number of retries again.")
+    description =
+        "Run failed tasks again, predecessors first. Each task gets its full number of retries again.")
 public final class RetryCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
@@ -50,7 +51,7 @@ public final class RetryCommand implements Callable<Integer> {
         all
             ? FailedTasks.list(
                 client, group, task -> kind == null || kind.equals(task.path("kind").asText()))
-            : ids;
+            : FailedTasks.ordered(client, ids);
     for (String id : failed) {
       complete &= retry(client, id);
     }

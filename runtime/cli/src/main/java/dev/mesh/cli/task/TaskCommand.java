@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
     name = "task",
     mixinStandardHelpOptions = true,
     description =
-        "Show a task with its history and result. For a running task, show the output so far.")
+        "Show a task with its payload, times, history and result. For a running task, show the output so far.")
 public final class TaskCommand implements Callable<Integer> {
   @Mixin private ClientOptions mesh;
 

@@ -7,8 +7,11 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Page;
 import dev.mesh.client.Urls;
+import dev.mesh.task.Tasks;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -20,9 +23,9 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "tasks",
     mixinStandardHelpOptions = true,
-    description = "List tasks, ordered by id.")
+    description =
+        "List tasks, ordered by id. With --kind, --since, --until or --newest-first, they are ordered by the time of submission.")
 public final class TasksCommand implements Callable<Integer> {
-  private static final int PAGE_SIZE = 500;
 
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
@@ -37,11 +40,34 @@ public final class TasksCommand implements Callable<Integer> {
   @Option(names = "--limit", defaultValue = "100", description = "Maximum number of tasks (100).")
   private int limit;
 
-  @Option(names = "--after", paramLabel = "ID", description = "List only tasks after this id.")
+  @Option(
+      names = "--after",
+      paramLabel = "ID",
+      description =
+          "List only tasks after this id, or after the cursor that the previous page has printed.")
   private String after;
 
   @Option(names = "--group", description = "List only tasks of this group.")
   private String group;
+
+  @Option(names = "--kind", description = "List only tasks of this kind.")
+  private String kind;
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      description =
+          "List only tasks submitted since then: a duration before now like 2h, or a time like 2030-01-31T12:00:00Z.")
+  private String since;
+
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      description = "List only tasks submitted before then.")
+  private String until;
+
+  @Option(names = "--newest-first", description = "Begin with the task that was submitted last.")
+  private boolean newestFirst;
 
   @Override
   public Integer call() {
@@ -50,41 +76,63 @@ public final class TasksCommand implements Callable<Integer> {
     }
     Console console = mesh.console();
     MeshClient client = mesh.client();
-    Table table = new Table("id", "kind", "status", "peer", "attempt", "note");
+    Table table =
+        isOrderedByTime()
+            ? new Table("submitted", "id", "kind", "status", "peer", "attempt", "note")
+            : new Table("id", "kind", "status", "peer", "attempt", "note");
     int left = limit;
-    boolean more = true;
-    while (left > 0 && more) {
-      int page = Math.min(left, PAGE_SIZE);
-      JsonNode tasks = client.get(query(page));
-      for (JsonNode task : tasks) {
+    do {
+      Page page = Page.read(client, query(Math.min(left, Tasks.MAX_LIST)));
+      for (JsonNode task : page.items()) {
         if (mesh.json()) {
           console.print(task);
         } else {
-          table.row(
-              task.path("id").asText(),
-              task.path("kind").asText(),
-              TaskText.status(task),
-              TaskText.orDash(task.path("peer")),
-              task.path("attempt").asText(),
-              TaskText.isCompleted(task) ? "" : note(task));
+          table.row(cells(task).toArray());
         }
-        after = task.path("id").asText();
       }
-      left -= tasks.size();
-      more = tasks.size() == page;
-    }
+      left -= page.items().size();
+      after = page.next().orElse(null);
+    } while (left > 0 && after != null);
     if (!mesh.json()) {
       table.lines().forEach(console::print);
     }
+    if (after != null) {
+      console.report(
+          "mesh: there are more tasks; go on with --after %s, or raise --limit".formatted(after));
+    }
     return ExitCode.DONE;
+  }
+
+  private boolean isOrderedByTime() {
+    return kind != null || since != null || until != null || newestFirst;
+  }
+
+  private Stream<String> cells(JsonNode task) {
+    return Stream.of(
+            task.path("submitted").asText(),
+            task.path("id").asText(),
+            task.path("kind").asText(),
+            TaskText.status(task),
+            TaskText.orDash(task.path("peer")),
+            task.path("attempt").asText(),
+            TaskText.isCompleted(task) ? "" : note(task))
+        .skip(isOrderedByTime() ? 0 : 1);
   }
 
   private String query(int page) {
     return "/v1/tasks?limit="
         + page
-        + (status == null ? "" : "&status=" + Urls.encode(status))
-        + (group == null ? "" : "&group=" + Urls.encode(group))
-        + (after == null ? "" : "&after=" + Urls.encode(after));
+        + parameter("status", status)
+        + parameter("kind", kind)
+        + parameter("group", group)
+        + parameter("since", since)
+        + parameter("until", until)
+        + (newestFirst ? "&newestFirst=true" : "")
+        + parameter("after", after);
+  }
+
+  private static String parameter(String name, String value) {
+    return value == null ? "" : "&" + name + "=" + Urls.encode(value);
   }
 
   private static String note(JsonNode task) {

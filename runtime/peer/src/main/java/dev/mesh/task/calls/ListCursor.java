@@ -51,6 +51,6 @@ final class ListCursor {
     }
     return search.isOrderedByTime()
         ? new ListKey(Long.parseLong(byTime.group(1)), Task.checkId(byTime.group(2)))
-        : new ListKey(0, cursor);
+        : new ListKey(0, Task.checkId(cursor));
   }
 }

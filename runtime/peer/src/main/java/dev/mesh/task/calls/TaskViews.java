@@ -109,7 +109,12 @@ final class TaskViews {
     TaskRecord task = view.record();
     List<TaskView.Entry> all = new ArrayList<>();
     all.add(entry(task.submittedAt(), TaskStatus.QUEUED, Optional.empty(), 0, "submitted"));
-    for (Note note : task.tries().notes()) {
+    List<Note> notes = task.tries().notes();
+    if (task.tries().failures() + task.tries().losses() > notes.size() && !notes.isEmpty()) {
+      String gap = "earlier attempts are no longer listed";
+      all.add(entry(notes.get(0).at(), TaskStatus.QUEUED, Optional.empty(), 0, gap));
+    }
+    for (Note note : notes) {
       all.add(
           entry(
               note.at(), TaskStatus.QUEUED, Optional.of(note.peer()), note.attempt(), note.text()));

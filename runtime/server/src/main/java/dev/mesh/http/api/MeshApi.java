@@ -9,6 +9,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.directory.Diagnosis;
+import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
@@ -17,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
@@ -63,6 +66,19 @@ public interface MeshApi {
 
   /** Returns the tasks of the mesh; empty while the peer starts. */
   Optional<Tasks> tasks();
+
+  /**
+   * Returns the counts of the tasks for a status or a scrape, which must neither hang nor fail. The
+   * result is empty unless all ledgers answer within two seconds.
+   */
+  default CompletionStage<Optional<TaskCounts>> countsIfQuick() {
+    return tasks()
+        .map(it -> it.counts().thenApply(Optional::of))
+        .orElse(CompletableFuture.completedStage(Optional.empty()))
+        .exceptionally(failure -> Optional.empty())
+        .toCompletableFuture()
+        .completeOnTimeout(Optional.empty(), 2, TimeUnit.SECONDS);
+  }
 
   /** Returns the schedules; empty while the peer starts. */
   Optional<Schedules> schedules();

@@ -60,4 +60,9 @@ public final class JsonResponses {
   public static Response markStale(boolean stale, Response response) {
     return stale ? response.withHeader("Mesh-Stale", "true") : response;
   }
+
+  /** Says that a list goes on at {@code path}, by the header {@code Link} of RFC 8288. */
+  public static Response withNextPage(Response response, String path) {
+    return response.withHeader("Link", "<%s>; rel=\"next\"".formatted(path));
+  }
 }

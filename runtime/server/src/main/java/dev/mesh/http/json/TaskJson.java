@@ -12,16 +12,20 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Reads and writes tasks as JSON. Invalid input throws a {@link Problem} that names the value and
@@ -179,7 +183,44 @@ public final class TaskJson {
     return any.length > 0 ? task.afterAny(any) : task.after(after);
   }
 
-  /** Writes everything that is known about a task. */
+  /**
+   * Reads a task from the mesh, and writes it. Only a read without a wait has the payload and the
+   * times: a caller that waits for the end wants the result, and may ask many times.
+   */
+  public static CompletionStage<ObjectNode> read(Tasks tasks, String id, Optional<Duration> wait) {
+    return wait.filter(it -> !it.isZero()).isPresent()
+        ? tasks.await(id, wait.get()).thenApply(TaskJson::write)
+        : tasks.describe(id, Duration.ZERO).thenApply(TaskJson::writeWithPayload);
+  }
+
+  private static ObjectNode writeWithPayload(TaskDetails task) {
+    ObjectNode json = write(task);
+    task.payload()
+        .ifPresentOrElse(
+            payload -> Json.putBytes(json, "payload", payload),
+            () -> json.put("payloadDropped", true));
+    return json;
+  }
+
+  /** Writes a task of a list, which has no payload and no history. */
+  public static ObjectNode writeListed(TaskDetails task) {
+    return write(task).without("history");
+  }
+
+  private static ObjectNode write(TaskDetails task) {
+    ObjectNode json = write(task.view());
+    task.group().ifPresent(group -> json.put("group", group));
+    task.after().forEach(id -> json.withArrayProperty("after").add(id));
+    TaskDetails.Times times = task.times();
+    json.put("submitted", times.submitted().toString());
+    times.notBefore().ifPresent(time -> json.put("notBefore", time.toString()));
+    times.deadline().ifPresent(time -> json.put("deadline", time.toString()));
+    times.started().ifPresent(time -> json.put("started", time.toString()));
+    times.ended().ifPresent(time -> json.put("ended", time.toString()));
+    return json;
+  }
+
+  /** Writes the state of a task, with its result and history. */
   public static ObjectNode write(TaskView view) {
     ObjectNode json = brief(view);
     json.put("kind", view.kind());

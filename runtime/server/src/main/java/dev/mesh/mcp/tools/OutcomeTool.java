@@ -35,7 +35,7 @@ final class OutcomeTool {
         new TypedMemory<>(call.started(call.mesh.memory(NAMESPACE)), OutcomeCounts.class);
     String action = call.required("action", "analyze");
     if (action.equals("analyze") && call.text("operation").isEmpty()) {
-      return list(memory.bytes())
+      return list(memory.bytes(), call.text("after").orElse(""))
           .thenApply(json -> warnOfUnused(call, json, "outcome", "metadata"));
     }
     String operation = call.required("operation", "deploy");
@@ -109,12 +109,15 @@ final class OutcomeTool {
     return counts -> counts.add(outcome, call.content("metadata").map(Bytes::asUtf8).orElse(""));
   }
 
-  private static CompletionStage<ObjectNode> list(Memory memory) {
+  private static CompletionStage<ObjectNode> list(Memory memory, String after) {
     return memory
-        .list(new Listing.Query("", "", MAX_LISTED, Consistency.LINEARIZABLE))
+        .list(new Listing.Query("", after, MAX_LISTED, Consistency.LINEARIZABLE))
         .thenApply(
             page -> {
               ObjectNode json = JsonResponses.object().put("more", page.more());
+              if (page.more()) {
+                json.put("after", page.entries().get(page.entries().size() - 1).key());
+              }
               ArrayNode operations = json.putArray("operations");
               page.entries()
                   .forEach(

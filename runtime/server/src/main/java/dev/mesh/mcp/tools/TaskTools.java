@@ -5,6 +5,7 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -42,7 +43,7 @@ final class TaskTools {
   }
 
   static CompletionStage<ObjectNode> status(ToolCall call) {
-    return call.tasks().await(id(call), call.waitTime()).thenApply(TaskJson::write);
+    return TaskJson.read(call.tasks(), id(call), Optional.of(call.waitTime()));
   }
 
   static CompletionStage<ObjectNode> cancel(ToolCall call) {

@@ -1,0 +1,67 @@
+package dev.mesh.http;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.mesh.client.Urls;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.route.Call;
+import dev.mesh.protocols.DurationText;
+import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.Tasks;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+
+/** The list of {@code GET /v1/tasks}: reads the search from the query, and writes a page. */
+final class TaskListRoute {
+  private static final Set<String> PARAMETERS =
+      Set.of("status", "kind", "group", "since", "until", "newestFirst", "limit", "after", "ids");
+
+  private TaskListRoute() {}
+
+  static TaskSearch read(Call call, Instant now) {
+    Json.refuseUnknownParameters(call.query(), PARAMETERS);
+    return new TaskSearch(
+        call.parameter("status").map(TaskStatus::parse),
+        call.parameter("kind"),
+        call.parameter("group"),
+        time(call, "since", now),
+        time(call, "until", now),
+        call.flag("newestFirst").orElse(false),
+        call.number("limit", 1, Tasks.MAX_LIST)
+            .map(Long::intValue)
+            .orElse(TaskSearch.all().limit()),
+        call.parameter("after"));
+  }
+
+  /** Reads a time, or a duration before {@code now}. */
+  private static Optional<Instant> time(Call call, String name, Instant now) {
+    // The plus sign of an offset arrives as a space.
+    Optional<String> text = call.parameter(name).map(it -> it.replace(' ', '+'));
+    try {
+      return text.map(
+          it -> DurationText.parse(it).map(now::minus).orElseGet(() -> Instant.parse(it)));
+    } catch (DateTimeException | ArithmeticException e) {
+      throw Problem.invalid(
+          "'%s' must be a duration before now like 2h, or a time like 2030-01-31T12:00:00Z, not \"%.100s\""
+              .formatted(name, call.parameter(name).orElseThrow()));
+    }
+  }
+
+  static Response write(TaskPage page, TaskSearch search, boolean isReadOnly) {
+    ArrayNode json = JsonNodeFactory.instance.arrayNode();
+    page.tasks().forEach(task -> json.add(TaskJson.writeListed(task)));
+    boolean isStale = isReadOnly || page.tasks().stream().anyMatch(task -> task.view().stale());
+    Response response = JsonResponses.markStale(isStale, JsonResponses.ok(json));
+    return page.next()
+        .map(cursor -> JsonResponses.withNextPage(response, Urls.tasks(search.after(cursor))))
+        .orElse(response);
+  }
+}

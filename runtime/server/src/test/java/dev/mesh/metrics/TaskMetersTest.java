@@ -1,0 +1,45 @@
+package dev.mesh.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.http.FakeTasks;
+import dev.mesh.task.TaskCounts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class TaskMetersTest {
+  private static TaskCounts.Kind withQueued(int queued) {
+    return new TaskCounts.Kind(
+        "k" + queued,
+        new TaskCounts.States(queued, 0, 0, 0, 0, 0),
+        new TaskCounts.Totals(0, 0, 0, 7),
+        Duration.ZERO,
+        0,
+        0);
+  }
+
+  @Test
+  void addsUpTheLeastBusyKindsAndDropsOldSeries() {
+    List<TaskCounts.Kind> kinds =
+        IntStream.rangeClosed(1, 103).mapToObj(TaskMetersTest::withQueued).toList();
+    try (Prometheus prometheus = new Prometheus()) {
+      List<String> lines =
+          prometheus
+              .scrape(Map.of(), Optional.of(new TaskCounts(kinds, FakeTasks.RETENTION)))
+              .lines()
+              .toList();
+      assertEquals(101, lines.stream().filter(it -> it.contains("state=\"queued\"")).count());
+      assertTrue(lines.contains("mesh_kind_tasks{kind=\"(other)\",state=\"queued\"} 6.0"));
+      assertTrue(
+          lines.contains("mesh_kind_attempts_failed_total{kind=\"k4\",worker=\"outside\"} 7.0"));
+
+      assertFalse(prometheus.scrape(Map.of(), Optional.empty()).contains("mesh_kind_"));
+    }
+  }
+}
