@@ -37,9 +37,9 @@ final class BacklogRun {
           "status=queued&after=8",
           "status=completed&after=8",
           "status=failed",
-          "order=newest",
-          "kind=backlog&order=oldest",
-          "kind=nothing&order=newest");
+          "newestFirst=true",
+          "kind=backlog",
+          "kind=nothing&newestFirst=true");
 
   /** The median time for a page of 100 tasks over HTTP. */
   record ListTime(String query, double millis) {}
