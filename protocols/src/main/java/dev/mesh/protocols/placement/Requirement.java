@@ -27,6 +27,8 @@ public record Requirement(
    */
   private static final String NOT = "!";
 
+  private static final Way[] WAYS = Way.values();
+
   /** The rules for choosing a peer. The order is part of the binary form. */
   public enum Way {
     /** The highest score wins: {@link Auction}. */
@@ -61,7 +63,7 @@ public record Requirement(
   public static Way wayOf(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
     in.bytes();
-    return in.constant(Way.values());
+    return in.constant(WAYS);
   }
 
   public static Requirement fromBytes(Bytes bytes) {

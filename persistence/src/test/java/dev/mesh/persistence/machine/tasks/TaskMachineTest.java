@@ -208,7 +208,7 @@ class TaskMachineTest {
       TaskMachine machine = open(store);
       submit(machine, "first");
       TaskContent content = machine.state().openTask("first").orElseThrow().content();
-      for (int index = 2; index <= 12; index++) {
+      for (int index = 2; index <= 6; index++) {
         LedgerEntry entry = new LedgerEntry(0);
         for (int i = 0; i < 1_000; i++) {
           entry.submit("t" + index + "-" + (1_000 + i), content, Optional.empty());
@@ -216,7 +216,7 @@ class TaskMachineTest {
         machine.apply(
             index, List.of(entry.toBytes(new Stamp(1_000 + index, 1_000), LedgerId.ONLY)));
       }
-      assertEquals(11, machine.storedIndex());
+      assertEquals(5, machine.storedIndex());
     }
     try (Store store = Store.open(folder, StoreFixtures.settings())) {
       Call.ByTime newest = new Call.ByTime(Optional.of("work"), 0, Long.MAX_VALUE, true, 0);
@@ -227,7 +227,7 @@ class TaskMachineTest {
       Answer.Listed list = (Answer.Listed) ask(open(store), new Call.ListTasks(0, filter));
 
       assertEquals(
-          List.of("t11-1999", "t11-1998"),
+          List.of("t5-1999", "t5-1998"),
           list.tasks().stream().map(it -> it.record().id()).toList());
     }
   }

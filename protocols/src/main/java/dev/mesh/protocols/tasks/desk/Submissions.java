@@ -16,6 +16,8 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Lookup;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /** Accepts new tasks into the ledger, or refuses them. */
@@ -30,6 +32,9 @@ final class Submissions {
   private final Desk.Parts parts;
   private final Waiters waiters;
   private final Replies replies;
+
+  /** How often each id is submitted in entries that are not committed yet. */
+  private final Map<String, Integer> uncommitted = new HashMap<>();
 
   Submissions(Desk desk, LedgerState state, Desk.Parts parts, Waiters waiters) {
     this.desk = desk;
@@ -53,13 +58,13 @@ final class Submissions {
     TaskSpec spec = call.content().readSpec();
     String kind = Requirement.kindOf(spec.requirement());
     long bytes = TaskRecord.bytes(call.id(), call.content());
-    // A known task is answered as such. The check reads the disk, so it comes last.
+    boolean isKnown = state.isKnown(call.id());
     Optional<Answer.Refused> refusal =
-        objection(call, spec, kind, bytes).filter(any -> !state.isKnown(call.id()));
+        isKnown ? Optional.empty() : objection(call, spec, kind, bytes);
     if (refusal.isPresent()) {
       replies.answer(caller, refusal.get());
     } else {
-      submit(caller, call, spec, kind, bytes);
+      submit(caller, call, spec, kind, isKnown);
     }
   }
 
@@ -102,14 +107,18 @@ final class Submissions {
     return count;
   }
 
-  private void submit(PeerId caller, Call.Submit call, TaskSpec spec, String kind, long bytes) {
+  private void submit(
+      PeerId caller, Call.Submit call, TaskSpec spec, String kind, boolean isKnown) {
+    long bytes = TaskRecord.bytes(call.id(), call.content());
+    boolean isNew = uncommitted.merge(call.id(), 1, Integer::sum) == 1 && !isKnown;
     Optional<WorkerAccount> winner = parts.queue().choose(call.id(), spec);
     winner.ifPresent(WorkerAccount::pledge);
     parts.shares().addUncommitted(kind, bytes);
     Draft draft = desk.draft();
-    draft.entry.submit(call.id(), call.content(), winner.map(WorkerAccount::id));
+    draft.entry.submit(call.id(), call.content(), winner.map(WorkerAccount::id), isNew);
     draft.then(
         verdict -> {
+          uncommitted.computeIfPresent(call.id(), (id, count) -> count == 1 ? null : count - 1);
           parts.shares().addUncommitted(kind, -bytes);
           winner.ifPresent(WorkerAccount::release);
           if (verdict == Verdict.DONE && winner.isPresent()) {

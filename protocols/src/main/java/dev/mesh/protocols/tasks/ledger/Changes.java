@@ -20,8 +20,13 @@ public interface Changes {
    */
   void beginUnstamped(long wallMillis);
 
-  /** Adds a task, and awards (assigns) it at once to the worker {@code winner}, if present. */
-  Verdict submit(String id, TaskContent content, Optional<WorkerId> winner);
+  /**
+   * Adds a task, and awards (assigns) it at once to the worker {@code winner}, if present.
+   *
+   * @param isNew whether the leader has made sure that no task has this id, which spares the other
+   *     replicas a read from disk
+   */
+  Verdict submit(String id, TaskContent content, Optional<WorkerId> winner, boolean isNew);
 
   /** Awards a waiting task, unless it sleeps or its limit is reached. */
   Verdict award(String id, WorkerId winner);

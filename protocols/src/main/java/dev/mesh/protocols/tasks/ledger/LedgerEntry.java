@@ -44,6 +44,7 @@ public final class LedgerEntry {
   private static final int YIELD_PERMIT = 19;
   private static final int DELIVER = 20;
   private static final int DELIVERED = 21;
+  private static final int SUBMIT_NEW = 22;
 
   /** The first byte of a stamped entry. An unstamped one begins with its time, and so with 0. */
   private static final int STAMPED = 1;
@@ -116,8 +117,12 @@ public final class LedgerEntry {
   // ---- writing
 
   public void submit(String id, TaskContent content, Optional<WorkerId> winner) {
+    submit(id, content, winner, false);
+  }
+
+  public void submit(String id, TaskContent content, Optional<WorkerId> winner, boolean isNew) {
     int worker = winner.map(this::number).orElse(NO_WORKER);
-    begin(SUBMIT, id, content.length()).i32(worker);
+    begin(isNew ? SUBMIT_NEW : SUBMIT, id, content.length()).i32(worker);
     content.writeTo(out);
   }
 
@@ -264,13 +269,13 @@ public final class LedgerEntry {
   private static Verdict apply(
       int code, String id, BinaryReader in, List<WorkerId> known, Changes to) {
     return switch (code) {
-      case SUBMIT -> {
+      case SUBMIT, SUBMIT_NEW -> {
         int worker = in.i32();
         Optional<WorkerId> winner =
             worker == NO_WORKER ? Optional.empty() : Optional.of(worker(worker, known));
         TaskContent content = TaskContent.readFrom(in);
         TaskSpec.checkReadable(content.spec());
-        yield to.submit(id, content, winner);
+        yield to.submit(id, content, winner, code == SUBMIT_NEW);
       }
       case AWARD -> to.award(id, worker(in.i32(), known));
       case END -> to.end(id, in.i64(), TaskRecord.End.readFrom(in));

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
@@ -28,10 +27,10 @@ public final class BufferedRows {
   private final Rows stored;
 
   /** The changes since the latest checkpoint. */
-  private NavigableMap<Key, Change> pending = new TreeMap<>();
+  private Layer<Change> pending = new Layer<>();
 
   /** The changes of checkpoints that are still being written. */
-  private NavigableMap<Key, Change> writing = new TreeMap<>();
+  private Layer<Change> writing = new Layer<>();
 
   private long pendingBytes;
 
@@ -43,21 +42,23 @@ public final class BufferedRows {
 
   /** Adds a row whose key is not in use. */
   public void add(Key key, Bytes value) {
-    Change before = pending.put(key, new Change(Optional.of(value), true));
+    Change before = pending.tableOf(key).put(key, new Change(Optional.of(value), true));
     if (before != null && !before.isNew()) {
-      pending.put(key, new Change(Optional.of(value), false));
+      pending.tableOf(key).put(key, new Change(Optional.of(value), false));
     }
     pendingBytes += value.length();
   }
 
   /** Adds or replaces a row. */
   public void put(Key key, Bytes value) {
-    pending.put(key, new Change(Optional.of(value), false));
+    pending.tableOf(key).put(key, new Change(Optional.of(value), false));
     pendingBytes += value.length();
   }
 
   public void delete(Key key) {
-    pending.compute(key, (same, before) -> before != null && before.isNew() ? null : DELETED);
+    pending
+        .tableOf(key)
+        .compute(key, (same, before) -> before != null && before.isNew() ? null : DELETED);
   }
 
   // ---- reading
@@ -73,8 +74,8 @@ public final class BufferedRows {
   }
 
   private Change change(Key key) {
-    Change change = pending.get(key);
-    return change != null ? change : writing.get(key);
+    Change change = pending.tableOf(key).get(key);
+    return change != null ? change : writing.tableOf(key).get(key);
   }
 
   /** Returns the rows without the changes, for other threads. */
@@ -108,11 +109,11 @@ public final class BufferedRows {
         });
   }
 
-  /** Works like {@link Rows#scan}. The visitor must change no row. */
+  /** Works like {@link Rows#scan}, within one table. The visitor must change no row. */
   public void scan(Key from, Key to, boolean backwards, Rows.Visitor visitor) {
     if (from.compareTo(to) < 0) {
-      Overlay upper = new Overlay(pending.subMap(from, true, to, false), backwards, visitor);
-      Overlay lower = new Overlay(writing.subMap(from, true, to, false), backwards, upper);
+      Overlay upper = new Overlay(pending.range(from, to), backwards, visitor);
+      Overlay lower = new Overlay(writing.range(from, to), backwards, upper);
       stored.scan(from, to, backwards, lower);
       lower.finish();
       upper.finish();
@@ -178,17 +179,17 @@ public final class BufferedRows {
    */
   public void checkpoint(BiConsumer<Key, Optional<Bytes>> changes) {
     pending.forEach((key, change) -> changes.accept(key, change.value()));
-    if (writing.isEmpty()) {
+    if (writing.size() == 0) {
       writing = pending;
     } else {
-      writing.putAll(pending);
+      pending.forEach((key, change) -> writing.tableOf(key).put(key, change));
     }
-    pending = new TreeMap<>();
+    pending = new Layer<>();
     pendingBytes = 0;
   }
 
   /** Drops the changes of all checkpoints so far, because the stored rows have them now. */
   public void written() {
-    writing = new TreeMap<>();
+    writing = new Layer<>();
   }
 }

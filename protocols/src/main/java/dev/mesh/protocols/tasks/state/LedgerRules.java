@@ -85,15 +85,19 @@ final class LedgerRules implements Changes {
   // ---- a task's way
 
   @Override
-  public Verdict submit(String id, TaskContent content, Optional<WorkerId> winner) {
+  public Verdict submit(String id, TaskContent content, Optional<WorkerId> winner, boolean isNew) {
+    if (isNew || !state.isKnown(id)) {
+      return add(id, content, winner);
+    }
     Optional<TaskRecord> known = state.findBrief(id).map(TaskRow::record);
     if (known.filter(TaskRecord::isOpen).isPresent()) {
       return known.get().content().digest() == content.digest() ? Verdict.EXISTS : Verdict.CONFLICT;
     }
-    int page = state.ended.pageOf(id);
-    if (known.isPresent() || page != EndedTasks.UNKNOWN) {
-      return known.isPresent() || state.ended.isKept(page) ? Verdict.ENDED : Verdict.FORGOTTEN;
-    }
+    boolean isKept = known.isPresent() || state.ended.isKept(state.ended.pageOf(id));
+    return isKept ? Verdict.ENDED : Verdict.FORGOTTEN;
+  }
+
+  private Verdict add(String id, TaskContent content, Optional<WorkerId> winner) {
     TaskRecord taken =
         new TaskRecord(
             id,

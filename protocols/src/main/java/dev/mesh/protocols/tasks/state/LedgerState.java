@@ -43,8 +43,8 @@ public final class LedgerState {
   private static final Key COUNTERS = Table.COUNTERS.key();
 
   // A checkpoint is due at any of these sizes. They bound the heap, and the time that it takes.
-  private static final int MAX_UNSTORED_TASKS = 10_000;
-  private static final int MAX_UNSTORED_ROWS = 50_000;
+  private static final int MAX_UNSTORED_TASKS = 4_000;
+  private static final int MAX_UNSTORED_ROWS = 20_000;
   private static final long MAX_UNSTORED_BYTES = 16 << 20;
 
   final CurrentEntry entry = new CurrentEntry();

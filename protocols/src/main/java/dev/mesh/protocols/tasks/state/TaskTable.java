@@ -9,7 +9,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.EnumMap;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,7 +51,9 @@ final class TaskTable {
 
   private final BufferedRows rows;
   private final Lines lines;
-  private final Map<String, Slot> inHeap = new HashMap<>();
+
+  /** In the order of arrival, in which the store is quickest to write the rows of a queue. */
+  private final Map<String, Slot> inHeap = new LinkedHashMap<>();
 
   /** The number of rows in each table. The check for a new id skips an empty table. */
   private final Map<Table, Long> sizes = new EnumMap<>(Table.class);

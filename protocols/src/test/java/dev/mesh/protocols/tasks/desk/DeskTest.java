@@ -22,6 +22,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
@@ -66,6 +67,17 @@ class DeskTest {
     assertTrue(assertInstanceOf(Found.class, desk.answers.get(0)).existing());
     desk.submit("t", spec(0, 0, Long.MAX_VALUE), "other");
     assertEquals(Reason.CONFLICT, refusal());
+  }
+
+  @Test
+  void acceptsATaskOnceThatComesTwiceBeforeACommit() {
+    TaskContent content = TaskContent.of(spec().build(), Bytes.EMPTY);
+    desk.receive(new Call.Submit(desk.nextCall(), "t", content, false));
+
+    desk.submit("t");
+
+    assertInstanceOf(Taken.class, desk.answers.get(0));
+    assertTrue(assertInstanceOf(Found.class, desk.answers.get(1)).existing());
   }
 
   @Test

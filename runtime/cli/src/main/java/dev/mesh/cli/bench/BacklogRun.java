@@ -30,7 +30,7 @@ final class BacklogRun {
 
   private static final int FILL_BYTES = 4 << 20;
   private static final long POLL_MILLIS = 50;
-  private static final int LIST_RUNS = 9;
+  private static final int LIST_RUNS = 21;
   private static final List<String> LISTS =
       List.of(
           "",

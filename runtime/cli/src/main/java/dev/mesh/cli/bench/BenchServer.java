@@ -113,6 +113,12 @@ public final class BenchServer {
       }
     }
 
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored")
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      context.close(); // the client has closed its load while answers were under way
+    }
+
     private void flush(ChannelHandlerContext context) {
       flushScheduled = false;
       context.flush();
