@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param after the ids of the task's predecessors
  * @param payload the payload as it was submitted. Empty in listings, and if the mesh has dropped
- *     it: a task that ends without failing keeps a payload of at most 4 KiB
+ *     it: a task that ends without failing keeps a payload of at most 1 KiB
  */
 public record TaskDetails(
     TaskView view,
