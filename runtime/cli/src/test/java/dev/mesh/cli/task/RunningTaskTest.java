@@ -31,6 +31,7 @@ class RunningTaskTest {
     peer.close();
   }
 
+  /** A task shows its script too, so the scripts split the words that the tests look for. */
   private static void startScript(String id, String script) {
     Task task =
         Task.of("exec", Map.of("command", List.of("sh", "-c", script + "; sleep 600"))).id(id);
@@ -43,7 +44,7 @@ class RunningTaskTest {
 
   @Test
   void showsWhatACommandPrintedBeforeItFellSilent() {
-    startScript("quiet", "echo first; echo oops >&2; printf sec; sleep 0.1; echo ond");
+    startScript("quiet", "echo fir''st; echo oo''ps >&2; printf sec; sleep 0.1; echo ond");
     for (String text : List.of("progress  second", "first", "oops")) {
       awaitText("task quiet", text);
     }
@@ -51,7 +52,7 @@ class RunningTaskTest {
 
   @Test
   void keepsOnlyTheEndOfALongOutput() {
-    startScript("loud", "echo first; seq 100000");
+    startScript("loud", "echo fir''st; seq 100000");
     awaitText("task loud", "99999\n100000");
     assertFalse(peer.run(0, "task loud").contains("first"));
   }
