@@ -1,5 +1,6 @@
 package dev.mesh.http.wire;
 
+import java.util.concurrent.RejectedExecutionException;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
 import io.netty.bootstrap.ServerBootstrap;
@@ -155,10 +156,14 @@ public final class Listener {
    * 0.4 seconds is answered with {@code interruption}.
    */
   public CompletionStage<Void> stop(Problem interruption) {
-    if (!isStopping.getAndSet(true) && !loops.isShuttingDown()) {
-      after(REQUEST_GRACE, () -> forEach(connection -> connection.interrupt(interruption)));
-      after(RESPONSE_GRACE, this::shutDown);
-      socket.eventLoop().execute(() -> socket.close().addListener(closed -> closeIdle()));
+    if (!isStopping.getAndSet(true)) {
+      try {
+        after(REQUEST_GRACE, () -> forEach(connection -> connection.interrupt(interruption)));
+        after(RESPONSE_GRACE, this::shutDown);
+        socket.eventLoop().execute(() -> socket.close().addListener(closed -> closeIdle()));
+      } catch (RejectedExecutionException e) {
+        shutDown(); // the last connection has closed meanwhile, and that has ended the threads
+      }
     }
     return ended;
   }
