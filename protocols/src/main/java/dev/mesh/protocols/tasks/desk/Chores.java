@@ -4,6 +4,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.heads.LineHeads;
+import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;

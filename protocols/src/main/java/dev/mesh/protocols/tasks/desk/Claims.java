@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.Answer.Preview;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;

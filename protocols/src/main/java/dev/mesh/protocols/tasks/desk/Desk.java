@@ -11,6 +11,8 @@ import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;

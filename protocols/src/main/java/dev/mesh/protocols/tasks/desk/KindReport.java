@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Stamp;

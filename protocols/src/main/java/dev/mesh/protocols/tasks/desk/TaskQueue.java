@@ -6,6 +6,7 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;

@@ -8,6 +8,7 @@ import dev.mesh.protocols.placement.CapabilityPlacement;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.PlacementRule;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package dev.mesh.protocols.tasks.desk;
+package dev.mesh.protocols.tasks.heads;
 
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Position;

@@ -1,4 +1,4 @@
-package dev.mesh.protocols.tasks.desk;
+package dev.mesh.protocols.tasks.heads;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Line;
@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** The heads of the ledger's lines with one {@link Line.Purpose}. */
-final class LineHeads {
+public final class LineHeads {
   /** A task waits this much less for each level of its priority. */
   private static final long MILLIS_PER_PRIORITY = 10_000;
 
@@ -25,7 +25,7 @@ final class LineHeads {
    * The order in which due tasks are served: by the time of submission, less {@value
    * #MILLIS_PER_PRIORITY} ms for each level of priority. So low priorities do not starve.
    */
-  static final Comparator<Place> BY_RANK =
+  public static final Comparator<Place> BY_RANK =
       Comparator.<Place>comparingLong(
               it -> it.position().since() - it.line().priority() * MILLIS_PER_PRIORITY)
           .thenComparingLong(it -> it.position().order())
@@ -87,38 +87,38 @@ final class LineHeads {
   }
 
   /** Returns the number of lines, with those that have become empty since {@link #dropEmpty}. */
-  int lines() {
+  public int lines() {
     return lines;
   }
 
-  boolean hasLineFor(Bytes requirement) {
+  public boolean hasLineFor(Bytes requirement) {
     return byRequirement.containsKey(requirement);
   }
 
   // ---- tasks with an uncommitted change
 
   /** Skips a task until {@link #release}. */
-  void withhold(String id) {
+  public void withhold(String id) {
     withheld.computeIfAbsent(id, any -> new HashSet<>(2));
   }
 
-  boolean isWithheld(String id) {
+  public boolean isWithheld(String id) {
     return withheld.containsKey(id);
   }
 
-  void release(String id) {
+  public void release(String id) {
     Optional.ofNullable(withheld.remove(id)).ifPresent(places -> places.forEach(this::add));
   }
 
   // ---- due tasks
 
   /** Returns the head of each line with a wanted requirement, if that head is due. */
-  List<Place> due(Predicate<Bytes> isWanted) {
+  public List<Place> due(Predicate<Bytes> isWanted) {
     return due(isWanted, 1);
   }
 
   /** Returns the first due places of each line with a wanted requirement. */
-  List<Place> due(Predicate<Bytes> isWanted, int limit) {
+  public List<Place> due(Predicate<Bytes> isWanted, int limit) {
     List<Place> due = new ArrayList<>();
     byRequirement.forEach(
         (requirement, heads) -> {
@@ -142,7 +142,7 @@ final class LineHeads {
     return find(line).flatMap(head -> dueAfter(head, Position.FIRST));
   }
 
-  boolean hasDue(Bytes requirement, int shard) {
+  public boolean hasDue(Bytes requirement, int shard) {
     for (LineHead head : byRequirement.getOrDefault(requirement, Map.of()).values()) {
       if (head.line().shard() == shard && dueAfter(head, Position.FIRST).isPresent()) {
         return true;
@@ -167,7 +167,7 @@ final class LineHeads {
    *
    * @param take withholds the task and returns true, or returns false to skip the rest of its line
    */
-  void serve(Predicate<Bytes> isWanted, Predicate<Place> take) {
+  public void serve(Predicate<Bytes> isWanted, Predicate<Place> take) {
     PriorityQueue<Place> heads = new PriorityQueue<>(BY_RANK);
     heads.addAll(due(isWanted));
     while (!heads.isEmpty()) {

@@ -1,4 +1,4 @@
-package dev.mesh.protocols.tasks.desk;
+package dev.mesh.protocols.tasks.heads;
 
 import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.ledger.Stamp;
@@ -7,7 +7,7 @@ import dev.mesh.protocols.tasks.ledger.Stamp;
  * The leader's two clocks, see {@link Stamp}. The steady clock follows the wall clock at a fixed
  * offset. When the wall clock jumps, which the monotonic clock reveals, the offset changes instead.
  */
-final class LedgerClock {
+public final class LedgerClock {
   /** A greater difference between the progress of the two clocks is a jump. */
   private static final long JUMP_MILLIS = 250;
 
@@ -19,34 +19,34 @@ final class LedgerClock {
    * Continues the steady clock of the previous leader. Only the wall clock can tell how much time
    * has passed since its last entry. If that entry seems to be from the future, no time has passed.
    */
-  LedgerClock(Stamp lastEntry, Moment now) {
+  public LedgerClock(Stamp lastEntry, Moment now) {
     latest = now;
     steady = Math.max(lastEntry.steady(), now.wall() - lastEntry.offset());
     long behind = steady - (now.wall() - lastEntry.offset());
     offset = lastEntry.offset() - (behind > JUMP_MILLIS ? behind : 0);
   }
 
-  void advance(Moment now) {
+  public void advance(Moment now) {
     long jump = (now.wall() - latest.wall()) - (now.monotonic() - latest.monotonic());
     offset += Math.abs(jump) > JUMP_MILLIS ? jump : 0;
     steady = Math.max(steady, now.wall() - offset);
     latest = now;
   }
 
-  long steady() {
+  public long steady() {
     return steady;
   }
 
-  long wall() {
+  public long wall() {
     return latest.wall();
   }
 
-  Stamp stamp() {
+  public Stamp stamp() {
     return new Stamp(wall(), steady);
   }
 
   /** Returns whether the wall clock has jumped since an entry was stamped. */
-  boolean hasJumpedSince(Stamp entry) {
+  public boolean hasJumpedSince(Stamp entry) {
     return Math.abs(stamp().offset() - entry.offset()) > 2 * JUMP_MILLIS;
   }
 }

@@ -1,4 +1,4 @@
-package dev.mesh.protocols.tasks.desk;
+package dev.mesh.protocols.tasks.heads;
 
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
@@ -8,10 +8,10 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /** The leader's view of all lines of its ledger. It follows the state, and reads only the heads. */
-final class Queues implements Lines.Listener {
+public final class Queues implements Lines.Listener {
   private final Map<Line.Purpose, LineHeads> all = new EnumMap<>(Line.Purpose.class);
 
-  Queues(LedgerState state, LedgerClock clock) {
+  public Queues(LedgerState state, LedgerClock clock) {
     for (Line.Purpose purpose : Line.Purpose.values()) {
       all.put(purpose, new LineHeads(state.lines(), clock));
     }
@@ -19,7 +19,7 @@ final class Queues implements Lines.Listener {
     state.listen(this);
   }
 
-  LineHeads of(Line.Purpose purpose) {
+  public LineHeads of(Line.Purpose purpose) {
     return all.get(purpose);
   }
 
@@ -38,12 +38,12 @@ final class Queues implements Lines.Listener {
     all.values().forEach(LineHeads::trim);
   }
 
-  void dropEmpty() {
+  public void dropEmpty() {
     all.values().forEach(LineHeads::dropEmpty);
   }
 
   /** Returns the number of lines, with those that have become empty since {@link #dropEmpty}. */
-  int lines() {
+  public int lines() {
     int lines = 0;
     for (LineHeads heads : all.values()) {
       lines += heads.lines();
