@@ -1,6 +1,5 @@
 package dev.mesh.http.wire;
 
-import java.util.concurrent.RejectedExecutionException;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
 import io.netty.bootstrap.ServerBootstrap;
@@ -22,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
