@@ -104,7 +104,7 @@ class HeartbeatActorTest {
   private Optional<ActorRef<HeartbeatActor.Command>> path(PeerId from, PeerId to) {
     return cutOff.contains(from) || cutOff.contains(to)
         ? Optional.empty()
-        : Optional.of(actors.get(to));
+        : Optional.ofNullable(actors.get(to));
   }
 
   private static Stream<PeerId> others(PeerId than) {

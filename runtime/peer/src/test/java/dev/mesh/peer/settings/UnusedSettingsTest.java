@@ -40,7 +40,7 @@ class UnusedSettingsTest {
       textBlock =
           """
           no module | http.port = 7070                   | dev.mesh:mesh-server
-          no port   | http.max-body = 2 MiB              | set mesh.http.port
+          no port   | http.max-body = 3 MiB              | set mesh.http.port
           no port   | http.max-wait = 2s                 | set mesh.http.port
           no port   | security.insecure = on             | set mesh.http.port
           served    | node.leave-on-stop = on            | Mesh.leave()
