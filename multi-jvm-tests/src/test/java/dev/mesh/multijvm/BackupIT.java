@@ -46,7 +46,12 @@ class BackupIT {
 
   @TempDir private Path folder;
 
-  @MeshTest(peers = 4, mode = MeshTest.Mode.ONE_JVM)
+  // The test keeps a peer's Mesh, so no pause of a busy machine may cost that peer its place.
+  @MeshTest(
+      peers = 4,
+      mode = MeshTest.Mode.ONE_JVM,
+      settings =
+          "mesh.heartbeat.timeout = 10s, pekko.cluster.failure-detector.acceptable-heartbeat-pause = 10s")
   void aRestoredMeshHasEverythingFromBeforeTheBackupAndNothingLater(MeshCluster cluster)
       throws IOException {
     Mesh old = cluster.mesh(1);
