@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -32,9 +33,6 @@ public final class LedgerCalls {
 
   /** The interval for repeating a call while it waits for an accepted task to end, in ms. */
   private static final long ASK_AGAIN_AFTER_MILLIS = 30_000;
-
-  /** How long submissions are held back after the ledger has answered that it is full, in ms. */
-  private static final long PAUSE_WHEN_FULL = 50;
 
   /** A call that has no final answer yet. */
   private static final class Open {
@@ -69,30 +67,28 @@ public final class LedgerCalls {
 
   private final Map<Long, Open> sent = new LinkedHashMap<>();
 
-  /** Submissions that are not sent yet, sorted by call number, which is the order of submission. */
-  private final NavigableMap<Long, Call> submissions = new TreeMap<>();
+  /** The calls that are not sent yet, sorted by number, which is the order of submission. */
+  private final NavigableMap<Long, Call> queued = new TreeMap<>();
 
-  /**
-   * Other calls that are not sent yet. They do not wait for room in the ledger, because an open
-   * task may be unable to end without these calls.
-   */
-  private final NavigableMap<Long, Call> urgent = new TreeMap<>();
-
+  private final RefusedCalls refused = new RefusedCalls();
   private final List<Call> toRepeat = new ArrayList<>();
   private int underWay; // the number of calls in flight
   private long bytesUnderWay;
   private long queuedBytes;
-  private long pausedUntil = Long.MIN_VALUE;
 
   /** Queues a call. */
   public void add(Call call) {
-    (isUrgent(call) ? urgent : submissions).put(call.number(), call);
+    enqueue(call);
     queuedBytes += bytesOf(call);
+  }
+
+  private void enqueue(Call call) {
+    queued.put(call.number(), call);
   }
 
   /** Returns the number of calls that are not sent yet. */
   int queued() {
-    return submissions.size() + urgent.size();
+    return queued.size() + refused.size();
   }
 
   /** Returns the size of the calls that are queued or in flight. */
@@ -126,21 +122,11 @@ public final class LedgerCalls {
     List<Call> next = new ArrayList<>(toRepeat);
     next.removeIf(call -> !sent.containsKey(call.number()));
     toRepeat.clear();
-    NavigableMap<Long, Call> from = nextQueue(now);
-    while (underWay < MAX_UNDER_WAY && bytesUnderWay < MAX_BYTES_UNDER_WAY && !from.isEmpty()) {
-      next.add(send(from.pollFirstEntry().getValue(), now));
-      from = nextQueue(now);
+    refused.takeProbes(now, this::enqueue);
+    while (underWay < MAX_UNDER_WAY && bytesUnderWay < MAX_BYTES_UNDER_WAY && !queued.isEmpty()) {
+      next.add(send(queued.pollFirstEntry().getValue(), now));
     }
     return next;
-  }
-
-  /** Returns the queue with the next call. The calls keep their order unless the ledger is full. */
-  private NavigableMap<Long, Call> nextQueue(long now) {
-    boolean urgentFirst =
-        submissions.isEmpty()
-            || now < pausedUntil
-            || (!urgent.isEmpty() && urgent.firstKey() < submissions.firstKey());
-    return urgentFirst ? urgent : submissions;
   }
 
   private Call send(Call call, long now) {
@@ -163,11 +149,12 @@ public final class LedgerCalls {
       return false; // already answered, or the caller has given up
     } else if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
       forget(answer.call());
-      submissions.put(answer.call(), open.call);
+      refused.add(open.call, now);
       queuedBytes += bytesOf(open.call);
-      pausedUntil = now + PAUSE_WHEN_FULL;
       return false;
-    } else if (answer instanceof Answer.Refused it
+    }
+    refused.passed(answer.call()).forEach(this::enqueue);
+    if (answer instanceof Answer.Refused it
         && it.reason() == Reason.NO_PREDECESSOR
         && (open.taken || isAfterOpenSubmission(open.call))) {
       return false; // the task overtook its predecessor, but is accepted by now or will be resent
@@ -187,7 +174,7 @@ public final class LedgerCalls {
     Set<String> ids = new HashSet<>(((Call.Submit) call).content().readSpec().after().tasks());
     return Stream.concat(
             sent.values().stream().map(open -> open.call),
-            submissions.headMap(call.number()).values().stream())
+            Stream.concat(queued.headMap(call.number()).values().stream(), refused.all()))
         .filter(other -> other.number() < call.number())
         .anyMatch(other -> other instanceof Call.Submit it && ids.contains(it.id()));
   }
@@ -228,9 +215,9 @@ public final class LedgerCalls {
   /** Drops a call whose caller has given up. */
   public void giveUp(long number) {
     forget(number);
-    Call queued =
-        submissions.containsKey(number) ? submissions.remove(number) : urgent.remove(number);
-    queuedBytes -= queued == null ? 0 : bytesOf(queued);
+    Optional<Call> waiting =
+        refused.remove(number).or(() -> Optional.ofNullable(queued.remove(number)));
+    queuedBytes -= waiting.map(LedgerCalls::bytesOf).orElse(0);
   }
 
   /** Repeats all open calls to the new leader. */
@@ -256,6 +243,6 @@ public final class LedgerCalls {
 
   /** Returns whether no call is open, so that {@link #tick} has nothing to do. */
   public boolean isIdle() {
-    return sent.isEmpty() && submissions.isEmpty() && urgent.isEmpty();
+    return sent.isEmpty() && queued.isEmpty() && refused.size() == 0;
   }
 }

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests the calls that a peer's applications make to the task ledger. */
@@ -26,14 +28,36 @@ class LedgerCallsTest {
   }
 
   @Test
-  void sendsARefusedTaskAgainAfterAPauseAndBeforeLaterOnes() {
-    calls.add(submit(1, "a"));
-    assertEquals(List.of(1L), take(0));
-    calls.add(submit(2, "b"));
-    assertFalse(calls.answered(new Answer.Refused(1, Reason.FULL, "full"), 0));
-    calls.add(get(3));
-    assertEquals(List.of(3L), take(0));
-    assertEquals(List.of(1L, 2L), take(1_000));
+  void triesOneRefusedTaskAgainAndThenTheOthersOfItsKind() {
+    List.of(submit(1, "a"), submit(2, "b"), submit(3, "c")).forEach(calls::add);
+    take(0).forEach(it -> assertFalse(calls.answered(full(it), 0)));
+
+    assertEquals(List.of(), take(49));
+    assertEquals(List.of(1L), take(50));
+    assertEquals(List.of(), take(100));
+    calls.answered(full(1), 100);
+    calls.giveUp(1);
+    assertEquals(List.of(2L), take(150));
+    calls.answered(new Answer.Taken(2), 150);
+    assertEquals(List.of(3L), take(150));
+  }
+
+  @Test
+  void aRefusedFloodHoldsBackNoOtherCall() {
+    for (int number = 1; number <= 5_000; number++) {
+      calls.add(submit(number, "flood-" + number));
+    }
+    calls.add(submit(5_001, "urgent"));
+
+    for (int round = 0; round < 2; round++) {
+      take(0).forEach(it -> calls.answered(full(it), 0));
+    }
+
+    assertTrue(take(0).contains(5_001L));
+  }
+
+  private static Answer full(long call) {
+    return new Answer.Refused(call, Reason.FULL, "full");
   }
 
   @Test
@@ -70,7 +94,14 @@ class LedgerCallsTest {
     Predecessors predecessors = new Predecessors(List.of(after), false);
     TaskSpec spec =
         new TaskSpec(
-            Bytes.EMPTY, 0, 0, 0, Long.MAX_VALUE, predecessors, Optional.empty(), Optional.empty());
+            new Requirement("work", Set.of(), Requirement.Way.AUCTION).toBytes(),
+            0,
+            0,
+            0,
+            Long.MAX_VALUE,
+            predecessors,
+            Optional.empty(),
+            Optional.empty());
     return new Call.Submit(number, id, TaskContent.of(spec, Bytes.EMPTY), true);
   }
 

@@ -25,8 +25,6 @@ final class Submissions {
   /** The most lines of waiting tasks. Each takes heap at the leader, and time in each turn. */
   static final int MAX_LINES = 100_000;
 
-  private static final int MIB = 1 << 20;
-
   private final Desk desk;
   private final LedgerState state;
   private final Desk.Parts parts;
@@ -89,8 +87,10 @@ final class Submissions {
   }
 
   String whyFull(String kind) {
-    return "%d tasks of kind '%s' are open, and take the kind's share of the disk (%d MiB); submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
-        .formatted(state.kinds().of(kind).open(), kind, parts.shares().used(kind) / MIB);
+    int ledgers = desk.ledger().count();
+    String where = ledgers == 1 ? "" : " in one of the %d ledgers".formatted(ledgers);
+    return "%d tasks of kind '%s' are open%s, and their %d bytes fill the kind's share of the disk; submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+        .formatted(state.kinds().of(kind).open(), kind, where, parts.shares().used(kind));
   }
 
   /**
