@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +43,7 @@ class SplitPeersIT {
   static final class Split {
     private static final Logger LOG = LoggerFactory.getLogger(Split.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration SETTLED = Duration.ofSeconds(3);
     private static final int PEERS = 4;
     private static final int FLAPS = 10;
     private static final int FIRST_TASKS = 12;
@@ -74,7 +77,9 @@ class SplitPeersIT {
       for (int task = 0; task < FIRST_TASKS; task++) {
         submitThrough(0);
       }
+      awaitSettled();
       isolateOnePeer();
+      awaitSettled();
       splitIntoEqualHalves();
       flapOneLink();
       for (int peer = 0; peer < PEERS; peer++) {
@@ -199,6 +204,27 @@ class SplitPeersIT {
 
     private TestClient client(int peer) {
       return mesh.peer(peer).client();
+    }
+
+    /**
+     * Waits until every peer has been ready, and has hosted shards, for a while. On a busy machine,
+     * a peer may lose its place while the mesh forms; cut off then, it would stay "starting".
+     */
+    private void awaitSettled() {
+      await("a settled mesh")
+          .atMost(TestPeer.TIMEOUT)
+          .during(SETTLED)
+          .pollInterval(SETTLED.dividedBy(6))
+          .until(() -> IntStream.range(0, PEERS).allMatch(this::isSettled));
+    }
+
+    private boolean isSettled(int peer) {
+      if (!client(peer).health().equals(Optional.of("ok"))) {
+        return false;
+      }
+      List<JsonNode> hosted =
+          client(peer).get("/v1/status").body().path("shards").findValues("hash");
+      return hosted.stream().filter(shards -> shards.asInt() > 0).count() == PEERS;
     }
 
     private void cut(List<Integer> some, List<Integer> others) {
