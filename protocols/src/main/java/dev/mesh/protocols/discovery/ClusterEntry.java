@@ -34,6 +34,10 @@ import java.util.TreeSet;
  */
 final class ClusterEntry {
   private final PeerId self;
+
+  /** Each further attempt to join gets this much more time than the one before. */
+  private static final long FIRST_JOIN_RETRY_MILLIS = 1_000;
+
   private final long contactTimeoutMillis;
   private final Contacts contacts;
 
@@ -56,6 +60,10 @@ final class ClusterEntry {
 
   private Optional<PeerId> vote = Optional.empty();
   private long abstainsUntilMillis = Long.MIN_VALUE;
+
+  /** The number of attempts to join the cluster. */
+  private int joins;
+
   private boolean restarting;
   private String status = "starting";
 
@@ -166,9 +174,12 @@ final class ClusterEntry {
     List<String> members = addressesOfClusterMembers();
     if (!members.isEmpty()) {
       changeVote(Optional.empty(), nowMillis);
-      if (trying) {
+      // The cluster turns a restarted peer away until it has removed the peer's earlier life.
+      long pause = Math.min(DiscoverySettings.JOIN_RETRY_MILLIS, joins * FIRST_JOIN_RETRY_MILLIS);
+      if (trying && (joins == 0 || nowMillis - triedAtMillis.getAsLong() < pause)) {
         return List.of();
       }
+      joins++;
       triedAtMillis = OptionalLong.of(nowMillis);
       status = "joining the cluster through " + members.get(0);
       return List.of(new Effect.JoinCluster(members));
