@@ -302,6 +302,7 @@
                 <sourceFileInclude>dev/mesh/statemachine/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/task/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/task/schedule/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/task/steps/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/testkit/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/persistence/ReplicatedLogException.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/persistence/replicated/JournalRefusedException.java</sourceFileInclude>

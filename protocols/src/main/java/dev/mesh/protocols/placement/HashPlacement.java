@@ -29,6 +29,11 @@ public final class HashPlacement implements PlacementRule {
     this.ring = ring;
   }
 
+  /** Returns the number of peers on the ring. */
+  public int peers() {
+    return ring.peers().size();
+  }
+
   /** Returns the shard of a task's id, from 0 to {@link #SHARDS} - 1. */
   public static int shardOf(String id) {
     return (int) Long.remainderUnsigned(StableHash.of("shard", id), SHARDS);

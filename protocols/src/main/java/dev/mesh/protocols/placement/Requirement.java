@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The requirements that a peer must meet to run a task.
@@ -45,6 +46,12 @@ public record Requirement(
 
   public Requirement(String kind, Set<String> capabilities, Way way) {
     this(kind, new TreeSet<>(capabilities), way, List.of());
+  }
+
+  /** Returns the requirement with more peers that must not run the task. */
+  public Requirement avoiding(List<String> more) {
+    return new Requirement(
+        kind, capabilities, way, Stream.concat(avoided.stream(), more.stream()).toList());
   }
 
   public Bytes toBytes() {

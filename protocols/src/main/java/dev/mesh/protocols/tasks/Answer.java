@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.Comparator;
@@ -17,8 +18,15 @@ public sealed interface Answer {
   /** Returns the number of the call. */
   long call();
 
-  /** The ledger has accepted the task: it is on disk at a majority of the replicas. */
+  /** The ledger has accepted the task or the steps: they are on disk at a majority. */
   record Taken(long call) implements Answer {}
+
+  /**
+   * A page of a task's history.
+   *
+   * @param isCut whether more entries follow
+   */
+  record History(long call, List<Steps.Step> steps, boolean isCut) implements Answer {}
 
   /**
    * The current state of a task.

@@ -79,9 +79,15 @@ public sealed interface Call {
 
   /**
    * Sends a signal to a task, whose handler can wait for it. Sending the same value again has no
-   * effect; another value under the same name is refused.
+   * effect; another value under the same name and id is refused.
+   *
+   * @param signalId queues the signal behind the others of its name; empty for the first signal
    */
-  record Signal(long number, String id, String name, Bytes value) implements Call {}
+  record Signal(long number, String id, String name, Optional<String> signalId, Bytes value)
+      implements Call {}
+
+  /** Asks for the history of a task from a position on, for the run with this fencing token. */
+  record ReadSteps(long number, String id, long token, int from) implements Call {}
 
   /**
    * Asks for waiting tasks, for a program outside the mesh. The ledger answers when there is a
@@ -147,7 +153,7 @@ public sealed interface Call {
   /** Asks whether a program still holds a claimed task. The call can also carry a progress note. */
   record Progress(long number, String id, long token, Optional<String> progress) implements Call {}
 
-  /** Reports the result of a claimed task. */
+  /** Reports the result of a claimed task, or of its latest steps. */
   record Finish(long number, Result result) implements Call {}
 
   /**

@@ -2,10 +2,7 @@ package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 
 /** A task that a {@link Worker} holds. */
@@ -33,8 +30,8 @@ final class HeldTask {
   Optional<String> progress = Optional.empty();
   Optional<Result> result = Optional.empty();
 
-  /** The finished steps that the ledger has not stored yet, by name. */
-  final Map<String, Result> steps = new LinkedHashMap<>();
+  /** The commands that the handler waits for the ledger to store. */
+  Optional<Result> steps = Optional.empty();
 
   /**
    * The time of the latest report of this task; before the first report, the time when the award
@@ -56,27 +53,16 @@ final class HeldTask {
   }
 
   long bytes() {
-    long sum = award.bytes();
-    for (Result step : steps.values()) {
-      sum += step.output().length();
-    }
-    return sum + result.map(it -> it.output().length()).orElse(0);
-  }
-
-  /**
-   * Adds the result to the next report, if it can be reported now. A failed or suspended handler
-   * may run again, so its result is held back until the ledger has stored its steps.
-   */
-  void reportResult() {
-    result.filter(it -> it.outcome() == Outcome.SUCCESS || steps.isEmpty()).ifPresent(ledger::add);
+    return (long) award.bytes()
+        + steps.map(Result::bytes).orElse(0)
+        + result.map(Result::bytes).orElse(0);
   }
 
   /** Adds the whole state of the task to the next report. */
   void report(long now) {
     reportedAt = now;
     reported = true;
-    steps.values().forEach(ledger::add);
-    reportResult();
+    result.or(() -> steps).ifPresent(ledger::add);
     if (result.isEmpty()) {
       ledger.add(new WorkerReport.Running(award.id(), award.token(), startedAt, progress));
     }
@@ -84,7 +70,7 @@ final class HeldTask {
 
   boolean isReportDue(long now) {
     long silence = now - reportedAt;
-    if (result.isPresent() || !steps.isEmpty()) {
+    if (result.isPresent() || steps.isPresent()) {
       return silence >= REPEAT_AFTER_MILLIS;
     }
     return silence >= (reported ? REPORT_AGAIN_AFTER_MILLIS : REPORT_AFTER_MILLIS);

@@ -103,9 +103,9 @@ public final class LedgerCalls {
     } else if (call instanceof Call.Signal signal) {
       return signal.value().length();
     } else if (call instanceof Call.Deliver deliver) {
-      return deliver.letters().letters().size() * Letter.MAX_BYTES;
+      return deliver.letters().letters().stream().mapToInt(Letter::bytes).sum();
     }
-    return call instanceof Call.Finish finish ? finish.result().output().length() : 0;
+    return call instanceof Call.Finish finish ? finish.result().bytes() : 0;
   }
 
   /**

@@ -63,24 +63,36 @@ public record Orders(
    * A task to run.
    *
    * @param at when the task was awarded, by the ledger's clock
-   * @param steps the steps that earlier runs have finished, and the signals so far
+   * @param steps the task's history, or its beginning
+   * @param isCut whether the history has more entries, see {@link Call.ReadSteps}
    */
   public record AwardedTask(
-      String id, long token, int attempt, long at, TaskContent content, Steps steps) {
+      String id,
+      long token,
+      int attempt,
+      long at,
+      TaskContent content,
+      List<Steps.Step> steps,
+      boolean isCut) {
+    private static final int MAX_HISTORY_BYTES = 128 * 1024;
+
     /** Returns the latest award of a task. */
     public static AwardedTask of(TaskRecord task) {
       TaskRecord.Award latest = task.award().orElseThrow();
+      List<Steps.Step> first = task.steps().page(0, MAX_HISTORY_BYTES);
+      boolean isCut = first.size() < task.steps().finished().size();
       return new AwardedTask(
-          task.id(), latest.token(), latest.attempt(), latest.at(), task.content(), task.steps());
+          task.id(), latest.token(), latest.attempt(), latest.at(), task.content(), first, isCut);
     }
 
     /** Returns the approximate size of the binary form. */
     public int bytes() {
-      return content.length() + steps.bytes();
+      return content.length()
+          + (steps.isEmpty() ? 0 : steps.stream().mapToInt(Steps::bytesOf).sum());
     }
   }
 
-  /** Identifies a step by its name and the run that it belongs to. */
+  /** Identifies stored commands by their run and their {@link WorkerReport.Result#lastEntry}. */
   public record StepId(AwardId run, String name) {}
 
   /** The id of a task and the fencing token of one of its awards. */

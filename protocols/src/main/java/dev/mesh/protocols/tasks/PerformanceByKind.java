@@ -21,9 +21,9 @@ final class PerformanceByKind {
 
   private final Map<String, Entry> entries = new HashMap<>();
 
-  /** Records a run. Ignores a suspended run, which has neither succeeded nor failed. */
+  /** Records a run. Ignores a run that has neither succeeded nor failed. */
   void record(String kind, Outcome outcome, double runMillis, long nowMillis) {
-    if (outcome != Outcome.SUSPENDED) {
+    if (outcome == Outcome.SUCCESS || outcome.isFailure()) {
       Entry known = entries.get(kind);
       Performance before = known == null ? Performance.UNTRIED : known.performance();
       Performance after =

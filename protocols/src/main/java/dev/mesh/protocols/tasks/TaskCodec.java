@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
@@ -47,6 +48,7 @@ public final class TaskCodec {
   private static final int WITHDRAW = 16;
   private static final int GET_COUNTS = 17;
   private static final int DELIVER = 18;
+  private static final int READ_STEPS = 19;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -58,6 +60,7 @@ public final class TaskCodec {
   private static final int READY = 8;
   private static final int COUNTED = 9;
   private static final int DELIVERED = 10;
+  private static final int HISTORY = 11;
 
   private TaskCodec() {}
 
@@ -91,7 +94,10 @@ public final class TaskCodec {
     } else if (call instanceof Call.CancelGroup it) {
       out.u8(CANCEL_GROUP).i64(it.number()).text(it.group());
     } else if (call instanceof Call.Signal it) {
-      out.u8(SIGNAL).i64(it.number()).text(it.id()).text(it.name()).bytes(it.value());
+      out.u8(SIGNAL).i64(it.number()).text(it.id()).text(it.name());
+      out.optionalText(it.signalId()).bytes(it.value());
+    } else if (call instanceof Call.ReadSteps it) {
+      out.u8(READ_STEPS).i64(it.number()).text(it.id()).i64(it.token()).i32(it.from());
     } else if (call instanceof Call.Claim it) {
       it.worker().writeTo(out.u8(CLAIM).i64(it.number()));
       write(it.wanted(), out);
@@ -126,7 +132,8 @@ public final class TaskCodec {
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
-      case SIGNAL -> new Call.Signal(number, in.text(), in.text(), in.bytes());
+      case SIGNAL -> new Call.Signal(number, in.text(), in.text(), in.optionalText(), in.bytes());
+      case READ_STEPS -> new Call.ReadSteps(number, in.text(), in.i64(), in.i32());
       case CLAIM ->
           new Call.Claim(
               number, WorkerId.readFrom(in), readWanted(in), in.i64(), in.flag(), in.flag());
@@ -172,6 +179,8 @@ public final class TaskCodec {
       QueryCodec.write(it, out.u8(COUNTED).i64(it.call()));
     } else if (answer instanceof Answer.Delivered it) {
       out.u8(DELIVERED).i64(it.call()).i64(it.lastLetter());
+    } else if (answer instanceof Answer.History it) {
+      out.u8(HISTORY).i64(it.call()).list(it.steps(), Steps.Step::writeTo).flag(it.isCut());
     } else if (answer instanceof Answer.Paused it) {
       out.u8(PAUSED).i64(it.call()).texts(it.kinds());
     } else if (answer instanceof Answer.Claimed it) {
@@ -204,6 +213,7 @@ public final class TaskCodec {
       case COUNTED -> QueryCodec.readCounted(call, in);
       case DELIVERED -> new Answer.Delivered(call, in.i64());
       case PAUSED -> new Answer.Paused(call, in.texts());
+      case HISTORY -> new Answer.History(call, in.list(Steps.Step::readFrom), in.flag());
       default -> throw unknown("answer", code);
     };
   }
@@ -317,19 +327,27 @@ public final class TaskCodec {
 
   private static void write(Result result, BinaryWriter out) {
     out.text(result.id()).i64(result.token()).i64(result.startedAt());
-    out.constant(result.outcome()).bytes(result.output());
+    out.constant(result.outcome())
+        .bytes(result.output())
+        .list(result.commands(), StepCommand::writeTo);
   }
 
   private static Result readResult(BinaryReader in) {
     String id = in.text();
     long token = in.i64();
-    return new Result(id, token, in.i64(), in.constant(Outcome.values()), in.bytes());
+    return new Result(
+        id,
+        token,
+        in.i64(),
+        in.constant(Outcome.values()),
+        in.bytes(),
+        in.list(StepCommand::readFrom));
   }
 
   private static void write(AwardedTask award, BinaryWriter out) {
     out.text(award.id()).i64(award.token()).i32(award.attempt()).i64(award.at());
     award.content().writeTo(out);
-    award.steps().writeTo(out);
+    out.list(award.steps(), Steps.Step::writeTo).flag(award.isCut());
   }
 
   private static AwardedTask readAward(BinaryReader in) {
@@ -338,7 +356,8 @@ public final class TaskCodec {
     int attempt = in.i32();
     long at = in.i64();
     TaskContent content = TaskContent.readFrom(in);
-    return new AwardedTask(id, token, attempt, at, content, Steps.readFrom(in));
+    return new AwardedTask(
+        id, token, attempt, at, content, in.list(Steps.Step::readFrom), in.flag());
   }
 
   private static void write(AwardId award, BinaryWriter out) {

@@ -6,7 +6,8 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -154,10 +155,9 @@ public final class Worker {
   }
 
   private void stored(HeldTask item, String step) {
-    Result confirmed = item.steps.remove(step);
-    if (confirmed != null) {
-      bytes -= confirmed.output().length();
-      item.reportResult();
+    if (item.steps.filter(it -> it.lastEntry().equals(step)).isPresent()) {
+      bytes -= item.steps.get().bytes();
+      item.steps = Optional.empty();
     }
   }
 
@@ -219,46 +219,45 @@ public final class Worker {
   }
 
   /**
-   * Records a finished step of a run. The ledger stores the step, and then confirms it in {@link
-   * Orders#stored}.
+   * Records the commands of a run that goes on. The ledger stores them, and then confirms them in
+   * {@link Orders#stored}. A run must wait for that before it has further commands.
    */
-  public void stepped(AwardId run, Step step, long now) {
+  public void stepped(AwardId run, List<StepCommand> commands, long now) {
+    Result steps = new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, commands);
     find(run)
         .ifPresent(
             item -> {
-              Result result =
-                  new Result(
-                      run.id(),
-                      run.token(),
-                      item.startedAt,
-                      Outcome.STEP,
-                      step.runAt(id.peer()).toBytes());
-              item.steps.put(step.name(), result);
+              item.steps = Optional.of(steps);
               item.reportedAt = now;
-              bytes += result.output().length();
-              item.ledger.add(result);
+              bytes += steps.bytes();
+              item.ledger.add(steps);
             });
   }
 
   /**
    * Records the result of a run. Call this also for a run that was stopped before it started.
    *
-   * @param output the result, or the error as UTF-8
+   * @param result has all commands that are not confirmed; its time of start is ignored
    * @param nanos the duration of the run
    */
-  public void ended(AwardId run, Outcome outcome, Bytes output, long nanos, long now) {
+  public void ended(Result result, long nanos, long now) {
+    AwardId run = new AwardId(result.id(), result.token());
     held--;
     running.remove(run);
-    find(run)
-        .ifPresent(
-            item -> {
-              offer.recordRun(item.award.content().readKind(), outcome, nanos / 1e6, now);
-              bytes += output.length();
-              item.result =
-                  Optional.of(new Result(run.id(), run.token(), item.startedAt, outcome, output));
-              item.reportedAt = now;
-              item.reportResult();
-            });
+    HeldTask item = find(run).orElse(null);
+    if (item != null) {
+      offer.recordRun(item.award.content().readKind(), result.outcome(), nanos / 1e6, now);
+      bytes += result.bytes();
+      item.result = Optional.of(result.startedAt(item.startedAt));
+      item.reportedAt = now;
+      item.ledger.add(item.result.get());
+    } else if (result.commands().contains(StepCommand.BEGUN)) {
+      // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
+      Result begun =
+          new Result(
+              run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.BEGUN));
+      ledgers.get(LedgerId.numberOf(run.id(), ledgers.size())).add(begun);
+    }
   }
 
   /** Records the progress of a run. */

@@ -2,6 +2,8 @@ package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Performance;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
@@ -80,14 +82,34 @@ public record WorkerReport(
   }
 
   /**
-   * The result of a run of a handler, or of one of its steps.
+   * The result of a run of a handler, or of its latest steps.
    *
-   * @param output the result, or the error as UTF-8; a {@link Steps.Step} for {@link Outcome#STEP},
-   *     and a {@link Steps.Wait} for {@link Outcome#SUSPENDED}
+   * @param output the result, or the error as UTF-8; a {@link Steps.Wait} for {@link
+   *     Outcome#SUSPENDED}, and a {@link Continuation} for {@link Outcome#CONTINUED}
+   * @param commands what the handler has added to its history since its last result
    */
-  public record Result(String id, long token, long startedAt, Outcome outcome, Bytes output) {
+  public record Result(
+      String id,
+      long token,
+      long startedAt,
+      Outcome outcome,
+      Bytes output,
+      List<StepCommand> commands) {
+    public Result(String id, long token, long startedAt, Outcome outcome, Bytes output) {
+      this(id, token, startedAt, outcome, output, List.of());
+    }
+
     public Result startedAt(long time) {
-      return new Result(id, token, time, outcome, output);
+      return new Result(id, token, time, outcome, output, commands);
+    }
+
+    /** Returns the entry of the last command, which identifies a {@link Outcome#STEP}. */
+    public String lastEntry() {
+      return commands.isEmpty() ? "" : commands.get(commands.size() - 1).entry();
+    }
+
+    public int bytes() {
+      return output.length() + StepCommand.bytes(commands);
     }
   }
 
@@ -98,10 +120,25 @@ public record WorkerReport(
     FAILURE,
     /** The run has failed, and a retry cannot help. */
     PERMANENT_FAILURE,
-    /** The handler has finished a {@link Steps.Step}, and goes on. */
+    /** The handler goes on when its commands are stored. */
     STEP,
     /** The run has ended because the handler waits, see {@link Steps.Wait}. */
-    SUSPENDED
+    SUSPENDED,
+    /** The task starts afresh, see {@link Continuation}. */
+    CONTINUED,
+    /** The worker's code does not match the task's history or payload; other code may. */
+    WRONG_VERSION;
+
+    /**
+     * Returns whether the answer to a {@link Call.Finish} with this outcome is the task's state.
+     */
+    public boolean isAnsweredWithTask() {
+      return this != STEP && this != SUSPENDED && this != CONTINUED;
+    }
+
+    public boolean isFailure() {
+      return this == FAILURE || this == PERMANENT_FAILURE;
+    }
   }
 
   /**

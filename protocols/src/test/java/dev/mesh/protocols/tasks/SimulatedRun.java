@@ -1,32 +1,35 @@
 package dev.mesh.protocols.tasks;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.TaskRow;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * One run of a handler in the simulation. Some tasks have steps, sleep, and wait for a signal.
- * Checks that a step begins only when the previous step is stored, and that a stored step never
- * runs again.
+ * One run of a handler in the simulation. Some tasks have steps, sleep, wait for a signal, or start
+ * a child. Checks that a step begins only when the previous step is stored, and that a stored step
+ * never runs again.
  */
 final class SimulatedRun {
   static final String SIGNAL = "go";
+
   private static final String SLEEP = "sleep:1";
   private static final String RUN = "run:1";
-
   private static final List<List<String>> PROGRAMS =
       List.of(
           List.of(),
@@ -37,17 +40,15 @@ final class SimulatedRun {
 
   /** The simulation around the run. */
   interface Host {
-    long now();
-
     /** Returns the committed open tasks of the run's ledger. */
     Map<String, TaskRow> openTasks();
 
     /** Continues after some time, unless the peer has crashed by then. */
     void later(long millis, Runnable next);
 
-    void stepped(Step step);
+    void stepped(List<StepCommand> commands);
 
-    void ended(Outcome outcome, Bytes output);
+    void ended(Outcome outcome, Bytes output, List<StepCommand> commands);
   }
 
   private final AwardedTask award;
@@ -55,7 +56,7 @@ final class SimulatedRun {
   private final Host host;
   private final List<String> program;
   private Steps steps;
-  private final Set<String> unstored = new HashSet<>();
+  private List<StepCommand> unstored = List.of();
 
   /** Whether the run waits until a step is stored. */
   private boolean blocked;
@@ -65,59 +66,41 @@ final class SimulatedRun {
     this.draws = draws;
     this.host = host;
     this.program = program(award.id());
-    this.steps = award.steps();
+    this.steps = Steps.of(award.steps());
   }
 
+  /** Children and clean-ups have no steps. */
   private static List<String> program(String id) {
-    return PROGRAMS.get(Math.floorMod(id.hashCode(), PROGRAMS.size()));
-  }
-
-  /** Returns another open task that does not itself wait for any task. */
-  private Optional<String> other() {
-    return host.openTasks().values().stream()
-        .map(TaskRow::record)
-        .filter(task -> !task.content().hasPredecessors())
-        .map(TaskRecord::id)
-        .filter(id -> program(id).isEmpty())
-        .sorted()
-        .findFirst();
+    return id.contains(":")
+        ? List.of()
+        : PROGRAMS.get(Math.floorMod(id.hashCode(), PROGRAMS.size()));
   }
 
   /** Runs the program's next unfinished step, or ends the run if no step is left. */
   void advance() {
-    Optional<String> next = program.stream().filter(name -> steps.find(name).isEmpty()).findFirst();
+    Optional<String> next = program.stream().filter(name -> !steps.hasOutcome(name)).findFirst();
     if (next.isEmpty()) {
       host.later(draws.chance(5) ? 500 : draws.below(20), this::end);
-    } else if (!unstored.isEmpty() && !isWait(next.get())) {
+    } else if (next.get().contains(":")) {
+      await(next.get());
+    } else if (!unstored.isEmpty()) {
       blocked = true;
+      host.stepped(unstored);
     } else {
-      begin(next.get());
+      checkOrder(next.get());
+      host.later(draws.below(20), () -> finish(next.get()));
     }
   }
 
-  private static boolean isWait(String step) {
-    return step.equals(SLEEP) || step.equals(RUN) || step.equals(Step.signalName(SIGNAL));
-  }
-
-  private boolean isAwaited(String step) {
-    return steps.awaits().filter(wait -> wait.step().equals(step)).isPresent();
-  }
-
-  private void begin(String name) {
-    if (!isWait(name)) {
-      checkOrder(name);
+  private void await(String entry) {
+    List<StepCommand> commands = new ArrayList<>(unstored);
+    if (entry.equals(SLEEP)) {
+      commands.add(new StepCommand.StartTimer(SLEEP, 100, ""));
+    } else if (entry.equals(RUN)) {
+      TaskContent child = TaskContent.of(award.content().readSpec().forCleanup(), Bytes.EMPTY);
+      commands.add(new StepCommand.StartChild(RUN, "child", false, child, Optional.empty()));
     }
-    if (name.equals(Step.signalName(SIGNAL))) {
-      host.ended(Outcome.SUSPENDED, Wait.forSignal(SIGNAL).toBytes());
-    } else if (name.equals(RUN) && !isAwaited(RUN) && other().isPresent()) {
-      host.ended(Outcome.SUSPENDED, Wait.forTask(RUN, other().get()).toBytes());
-    } else if (!name.equals(SLEEP)) {
-      host.later(draws.below(20), () -> finish(name));
-    } else if (isAwaited(SLEEP)) {
-      finish(name);
-    } else {
-      host.ended(Outcome.SUSPENDED, Wait.forTime(SLEEP, 100).toBytes());
-    }
+    host.ended(Outcome.SUSPENDED, Wait.forAny(List.of(entry)).toBytes(), commands);
   }
 
   /**
@@ -131,22 +114,19 @@ final class SimulatedRun {
             .filter(it -> it.accepts(award.token()));
     if (task.isPresent()) {
       Steps stored = task.get().steps();
-      assertTrue(stored.find(name).isEmpty(), () -> "step " + name + " runs again: " + task.get());
+      assertFalse(stored.has(name), () -> "step " + name + " runs again: " + task.get());
       assertTrue(
-          program.stream().takeWhile(it -> !it.equals(name)).allMatch(it -> has(stored, it)),
+          program.stream()
+              .takeWhile(it -> !it.equals(name))
+              .allMatch(it -> stored.has(it) || stored.has(StepNames.ENDED + it)),
           () -> "step " + name + " begins too early: " + task.get());
     }
   }
 
-  private static boolean has(Steps stored, String name) {
-    return stored.find(name).isPresent();
-  }
-
   private void finish(String name) {
-    Step step = new Step(name, host.now(), Bytes.utf8("done " + name));
-    steps = steps.with(step);
-    unstored.add(name);
-    host.stepped(step);
+    Bytes result = Bytes.utf8("done " + name);
+    steps = steps.with(new Step(name, 0, result));
+    unstored = List.of(new StepCommand.Store(name, result));
     advance();
   }
 
@@ -154,13 +134,14 @@ final class SimulatedRun {
     boolean fails = draws.chance(10);
     host.ended(
         fails ? Outcome.FAILURE : Outcome.SUCCESS,
-        Bytes.utf8(fails ? "bad luck" : TaskWorkload.result(award.id())));
+        Bytes.utf8(fails ? "bad luck" : TaskWorkload.result(award.id())),
+        unstored);
   }
 
   /** Continues after a step that the ledger has stored. */
   void stored(String name) {
-    unstored.remove(name);
-    if (blocked && unstored.isEmpty()) {
+    if (blocked && unstored.get(0).entry().equals(name)) {
+      unstored = List.of();
       blocked = false;
       advance();
     }
@@ -170,7 +151,7 @@ final class SimulatedRun {
   void stop() {
     if (blocked) {
       blocked = false;
-      host.ended(Outcome.PERMANENT_FAILURE, Bytes.utf8("cancelled"));
+      host.ended(Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.BEGUN));
     }
   }
 }

@@ -17,7 +17,7 @@ import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
@@ -231,11 +231,6 @@ final class TaskSimulation {
     }
 
     @Override
-    public long now() {
-      return events.now();
-    }
-
-    @Override
     public Map<String, TaskRow> openTasks() {
       return tasks.ledgerOf(run.id()).open;
     }
@@ -246,15 +241,18 @@ final class TaskSimulation {
     }
 
     @Override
-    public void stepped(Step step) {
-      peer.worker.stepped(run, step, events.now());
+    public void stepped(List<StepCommand> commands) {
+      peer.worker.stepped(run, commands, events.now());
     }
 
     @Override
-    public void ended(Outcome outcome, Bytes output) {
+    public void ended(Outcome outcome, Bytes output, List<StepCommand> commands) {
       peer.runs.remove(run);
       long nanos = (events.now() - startedAt) * 1_000_000;
-      peer.worker.ended(run, outcome, output, nanos, events.now());
+      peer.worker.ended(
+          new WorkerReport.Result(run.id(), run.token(), 0, outcome, output, commands),
+          nanos,
+          events.now());
     }
   }
 

@@ -185,7 +185,7 @@ final class TaskWorkload {
   private Call signal(String id) {
     long number = calls.size();
     calls.put(number, id);
-    return new Call.Signal(number, id, SimulatedRun.SIGNAL, Bytes.utf8("ready"));
+    return new Call.Signal(number, id, SimulatedRun.SIGNAL, Optional.empty(), Bytes.utf8("ready"));
   }
 
   static String result(String id) {
@@ -200,7 +200,7 @@ final class TaskWorkload {
   void started(AwardId run, long now) {
     String id = run.id();
     assertTrue(runs.add(run), () -> run + " has started twice");
-    Predecessors after = predecessors.get(id);
+    Predecessors after = predecessors.getOrDefault(id, Predecessors.NONE);
     for (String predecessor : after.tasks()) {
       Status end = ends.get(predecessor);
       boolean isOver = haveEnded.contains(predecessor) || ledgerOf(predecessor) != ledgerOf(id);

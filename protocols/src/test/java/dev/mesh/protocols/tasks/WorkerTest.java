@@ -13,9 +13,9 @@ import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
@@ -51,7 +51,7 @@ class WorkerTest {
             Optional.empty(),
             Optional.empty());
     TaskContent content = TaskContent.of(spec, Bytes.EMPTY);
-    return new AwardedTask(id, token, 1, 0, content, Steps.NONE);
+    return new AwardedTask(id, token, 1, 0, content, List.of(), false);
   }
 
   private List<AwardId> order(
@@ -103,7 +103,7 @@ class WorkerTest {
     AwardId run = new AwardId("x", 1);
     order(award("x", 1));
     start("x", 1);
-    worker.stepped(run, new Step("charge", 0, Bytes.utf8("paid")), 0);
+    worker.stepped(run, List.of(new StepCommand.Store("charge", Bytes.utf8("paid"))), 0);
     assertEquals(List.of(Outcome.STEP), reportedOutcomes(0));
     assertEquals(List.of(), reportedOutcomes(500));
     assertEquals(List.of(Outcome.STEP), reportedOutcomes(1_000));
@@ -122,15 +122,14 @@ class WorkerTest {
   }
 
   @Test
-  void reportsThatAHandlerWaitsWhenItsStepsAreStored() {
-    AwardId run = new AwardId("x", 1);
+  void reportsOnceThatAStoppedRunHadBegunItsFirstStep() {
     order(award("x", 1));
     start("x", 1);
-    worker.stepped(run, new Step("charge", 0, Bytes.EMPTY), 0);
-    worker.ended(run, Outcome.SUSPENDED, Bytes.EMPTY, 0, 0);
+    worker.giveBack();
+    worker.ended(
+        new Result("x", 1, 0, Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.BEGUN)), 0, 0);
     assertEquals(List.of(Outcome.STEP), reportedOutcomes(0));
-    confirmStep(run, "charge");
-    assertEquals(List.of(Outcome.SUSPENDED), reportedOutcomes(0));
+    assertEquals(List.of(), reportedOutcomes(3_000));
   }
 
   private List<Outcome> reportedOutcomes(long now) {
@@ -170,7 +169,7 @@ class WorkerTest {
   void repeatsAResultUntilItIsConfirmed() {
     order(award("x", 1));
     start("x", 1);
-    worker.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 0, 0);
+    worker.ended(new Result("x", 1, 0, Outcome.SUCCESS, Bytes.EMPTY), 0, 0);
     assertEquals(1, worker.report(0, 0).orElseThrow().results().size());
     worker.tick(1_000);
     assertEquals(1, worker.report(0, 1_000).orElseThrow().results().size());
@@ -246,13 +245,13 @@ class WorkerTest {
     for (int i = 0; i < 50; i++) {
       order(award("t" + i, i));
       start("t" + i, i);
-      worker.ended(new AwardId("t" + i, i), Outcome.SUCCESS, Bytes.EMPTY, 100_000, 0);
+      worker.ended(new Result("t" + i, i, 0, Outcome.SUCCESS, Bytes.EMPTY), 100_000, 0);
     }
     assertTrue(offeredQueue() > usual);
     for (int i = 50; i < 100; i++) {
       order(award("t" + i, i));
       start("t" + i, i);
-      worker.ended(new AwardId("t" + i, i), Outcome.SUCCESS, Bytes.EMPTY, 1_000_000_000, 0);
+      worker.ended(new Result("t" + i, i, 0, Outcome.SUCCESS, Bytes.EMPTY), 1_000_000_000, 0);
     }
     assertEquals(0, offeredQueue());
   }
@@ -268,14 +267,14 @@ class WorkerTest {
     order(award("x", 1), award("y", 2));
     start("x", 1);
     worker.report(0, 0);
-    worker.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 0, 0);
+    worker.ended(new Result("x", 1, 0, Outcome.SUCCESS, Bytes.EMPTY), 0, 0);
     assertEquals(Optional.of(1), worker.report(0, 0).map(WorkerReport::held));
   }
 
   private void run(String id, Outcome outcome, long millis) {
     order(award(id, 1));
     start(id, 1);
-    worker.ended(new AwardId(id, 1), outcome, Bytes.EMPTY, millis * 1_000_000, 0);
+    worker.ended(new Result(id, 1, 0, outcome, Bytes.EMPTY), millis * 1_000_000, 0);
   }
 
   /** Returns the bid after a tick, as another peer would read it. */
@@ -323,7 +322,7 @@ class WorkerTest {
     assertEquals(2, shared.report(0, 0).orElseThrow().held());
 
     shared.started(new AwardId("x", 1), 1_700_000_000_000L, 5);
-    shared.ended(new AwardId("x", 1), Outcome.SUCCESS, Bytes.EMPTY, 1, 6);
+    shared.ended(new Result("x", 1, 0, Outcome.SUCCESS, Bytes.EMPTY), 1, 6);
     WorkerReport hasRoomAgain = shared.report(0, 6).orElseThrow();
     assertEquals(1, hasRoomAgain.held());
     assertEquals(List.of(), hasRoomAgain.results());

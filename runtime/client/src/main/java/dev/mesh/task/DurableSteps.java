@@ -1,12 +1,19 @@
 package dev.mesh.task;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.WrongVersion;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /**
- * Divides the work of a handler into steps whose results survive a failure of the handler.
+ * Divides the work of a handler into steps whose outcomes survive a failure of the handler.
  *
  * <pre>{@code
  * mesh.tasks().handle("order", steps -> {
@@ -17,22 +24,21 @@ import java.util.concurrent.Callable;
  * });
  * }</pre>
  *
- * <p>The mesh stores the result of each finished step before the next one begins. After a failure
- * or a wait, the handler runs again from the beginning, perhaps at another peer, and finished steps
- * return their stored results without running.
+ * <p><b>Whatever a handler has seen and acted on is stored with its task, and every later run sees
+ * the same.</b> After a failure or a wait, the handler runs again from the beginning, perhaps at
+ * another worker, and its calls return what they have returned before. Code that cannot meet this
+ * history stops as a {@link WrongVersion}.
  *
  * <p>Code between the steps runs each time, so everything with a side effect belongs in a step. A
- * step runs again if its peer is lost before the mesh has stored its result, or if the step has
- * failed. So do not catch the failure of a step; if the handler must react to an error, return that
- * error as the step's result.
+ * step runs again if its worker is lost before the mesh has stored its result. It also runs again
+ * if its failure ends the attempt. A failure that the handler catches and goes on from is stored.
  *
- * <p>Steps run one after the other. Each needs a unique name of 1 to 100 characters of {@code
- * [A-Za-z0-9._-]}. A task can have 1,000 steps with 128 KiB of results, and 1,000 signals with 257
- * KiB.
+ * <p>Each step, child and timer needs a unique name of 1 to 100 characters of {@code
+ * [A-Za-z0-9._-]}. One thread at a time may call these methods, and never from inside a step.
  *
- * <p>{@link #sleep}, {@link #signal} and {@link #run} end the present run with an {@link Error},
- * which a handler must not catch. The task then needs neither a thread nor a slot until its wait is
- * over.
+ * <p>A wait for a time, a signal or a child ends the present run with an {@link Error}, which a
+ * handler must not catch. The task then needs neither a thread nor a slot until its wait is over.
+ * Any wait or step may throw {@link Cancelled}.
  */
 public interface DurableSteps {
   /** Work without a result. */
@@ -40,6 +46,8 @@ public interface DurableSteps {
   interface Action {
     void run() throws Exception;
   }
+
+  // ---- one after the other
 
   /**
    * Runs a step and returns its result, or returns the stored result if the step has finished
@@ -51,6 +59,11 @@ public interface DurableSteps {
   default <T> T step(String name, Class<T> type, Callable<T> work) throws Exception {
     byte[] json = step(name, () -> JsonValues.write(work.call()).toArray());
     return JsonValues.read(Bytes.wrap(json), type);
+  }
+
+  /** Runs a step whose result has a generic type, such as a list of records. */
+  default <T> T step(String name, TypeReference<T> type, Callable<T> work) throws Exception {
+    return start(Step.of(name, type, work)).get();
   }
 
   /** Runs a step without a result, unless it has finished before. */
@@ -69,26 +82,126 @@ public interface DurableSteps {
    */
   void sleep(Duration duration);
 
-  /** Waits for a signal, see {@link Tasks#signal}, and returns its value. */
+  /**
+   * Waits for the next signal of this name, and returns its value. See {@link Tasks#signal} and
+   * {@link Tasks#queueSignal}.
+   */
   byte[] signal(String name);
 
   /**
-   * Runs another task and returns its result. The mesh submits that task once, under an id that is
-   * derived from this task's id.
+   * Waits for the next signal of this name, for at most {@code timeout}. A signal that comes later
+   * is left for the next call.
+   */
+  default Optional<byte[]> signal(String name, Duration timeout) {
+    throw unsupported();
+  }
+
+  /**
+   * Runs a child without a name, and returns its result. The mesh submits that task once, as {@code
+   * PARENT:1}, {@code PARENT:2} and so on. Every run must ask for the same kinds and payloads in
+   * the same order.
    *
-   * @throws TasksException if the other task ends without a result
+   * @throws TasksException if the child ends without a result
    */
   byte[] run(Task task) throws InterruptedException;
 
+  // ---- in parallel
+
+  /**
+   * Starts a step, which runs beside the others from the handler's next wait on. The task does not
+   * end before the step has, unless the step has lost in {@link #first}.
+   */
+  default <T> Pending<T> start(Step<T> step) {
+    throw unsupported();
+  }
+
+  /**
+   * Starts a child under the id {@code PARENT:name}, in place of its own. It is submitted with the
+   * handler's next wait, and cancelled with its parent.
+   */
+  default Pending<byte[]> start(String name, Task child) {
+    throw unsupported();
+  }
+
+  /** Starts a child that goes on when its parent is cancelled. */
+  default Pending<byte[]> startDetached(String name, Task child) {
+    throw unsupported();
+  }
+
+  /** Starts a timer, for example as a time-out in {@link #first}. */
+  default Pending<Void> timer(String name, Duration duration) {
+    throw unsupported();
+  }
+
+  /** Returns the next signal of this name. It is taken only by {@code get}, or by coming first. */
+  default Pending<byte[]> nextSignal(String name) {
+    throw unsupported();
+  }
+
+  /** Returns the result of a task that this one has waited for, see {@link Task#after}. */
+  default Pending<byte[]> resultOf(String id) {
+    throw unsupported();
+  }
+
+  /**
+   * Waits until all have ended, and returns their results in the same order.
+   *
+   * @throws Exception the failure of the first in the list that has failed
+   */
+  default <T> List<T> all(List<? extends Pending<? extends T>> pending) throws Exception {
+    throw unsupported();
+  }
+
+  /**
+   * Waits until one has ended, with a result or a failure, and returns that element of the list.
+   * The others go on; a step among them is interrupted if it still runs when the task ends.
+   *
+   * @param pending 1 to 100
+   */
+  default <P extends Pending<?>> P first(String name, List<P> pending) {
+    throw unsupported();
+  }
+
+  // ---- the life of a workflow
+
+  /**
+   * Runs calls that a cancel must not skip, such as a compensation. {@link Cancelled} then comes
+   * from the next call after them. Children that they start are detached.
+   */
+  default void uncancellable(Action calls) throws Exception {
+    throw unsupported();
+  }
+
+  /**
+   * Sets the state that {@link TaskView#state} shows, as JSON of at most 32 KiB. The mesh stores it
+   * before the next step or wait.
+   */
+  default void publish(Object state) {
+    throw unsupported();
+  }
+
+  /**
+   * Ends this run, and starts the task afresh under the same id: with a new payload, which is
+   * written as JSON unless it is a {@code byte[]}, and with an empty history. The published state
+   * and the signals that were not taken stay. Never returns.
+   */
+  @SuppressWarnings("TypeParameterUnusedInFormals") // lets a handler write "return continueAsNew"
+  default <T> T continueAsNew(Object payload) throws Exception {
+    throw unsupported();
+  }
+
   /**
    * Lets a handler distinguish old tasks from new ones after the steps in its code have changed.
-   * Returns false for an old task, and true for a new one. A task is old if an earlier run finished
-   * a step beyond this point without making this call. The answer is the same in all later runs of
-   * the task.
+   * Returns false for an old task, and true for a new one. A task is old if an earlier run got
+   * beyond this point without making this call. The answer is the same in all later runs of the
+   * task.
    *
-   * <p>Without this call, a run fails if it begins a new step after skipping a step that an earlier
-   * run has finished. Keep the call in the handler until all tasks that have executed the call have
-   * ended.
+   * <p>Keep the call in the handler until all tasks that have executed the call have ended.
    */
   boolean version(String name);
+
+  private UnsupportedOperationException unsupported() {
+    return new UnsupportedOperationException(
+        getClass().getName() + " implements only steps that run one after the other");
+  }
 }

@@ -102,18 +102,43 @@ public record Task(
    * @param notBefore the earliest start; empty if there is none
    * @param deadline the time at which the task expires if it has not ended; empty if it does not
    *     expire
+   * @param timeout how long one attempt may take, 100 ms to 30 days; empty for no limit
+   * @param backoff the pauses before retries; empty for those of the mesh's settings
    */
-  public record Timing(Optional<Instant> notBefore, Optional<Instant> deadline) {
+  public record Timing(
+      Optional<Instant> notBefore,
+      Optional<Instant> deadline,
+      Optional<Duration> timeout,
+      Optional<Backoff> backoff) {
     private static final Timing ANY = new Timing(Optional.empty(), Optional.empty());
 
     /**
      * Validates all components.
      *
-     * @throws InvalidTaskException if a time is before 1970 or after 9999
+     * @throws InvalidTaskException if a value is invalid; the message gives the value and its
+     *     bounds
      */
     public Timing {
       TaskChecks.checkTime("notBefore", notBefore);
       TaskChecks.checkTime("deadline", deadline);
+      timeout.ifPresent(TaskChecks::checkTimeout);
+    }
+
+    /** Creates the timing of a task without a time-out and with the mesh's back-off. */
+    public Timing(Optional<Instant> notBefore, Optional<Instant> deadline) {
+      this(notBefore, deadline, Optional.empty(), Optional.empty());
+    }
+  }
+
+  /**
+   * The pauses before the retries of a task. Each is shortened at random by up to half.
+   *
+   * @param first the pause after the first failure, at least 1 ms; each further failure doubles it
+   * @param longest the limit for all pauses, at most 30 days
+   */
+  public record Backoff(Duration first, Duration longest) {
+    public Backoff {
+      TaskChecks.checkBackoff(first, longest);
     }
   }
 
@@ -267,11 +292,29 @@ public record Task(
   }
 
   public Task notBefore(Instant time) {
-    return timing(new Timing(Optional.of(time), timing.deadline()));
+    return timing(
+        new Timing(Optional.of(time), timing.deadline(), timing.timeout(), timing.backoff()));
   }
 
   public Task deadline(Instant time) {
-    return timing(new Timing(timing.notBefore(), Optional.of(time)));
+    return timing(
+        new Timing(timing.notBefore(), Optional.of(time), timing.timeout(), timing.backoff()));
+  }
+
+  /** Fails an attempt that runs for longer than this. A wait in a workflow does not count. */
+  public Task timeout(Duration limit) {
+    return timing(
+        new Timing(timing.notBefore(), timing.deadline(), Optional.of(limit), timing.backoff()));
+  }
+
+  /** Sets the pauses before the retries, see {@link Backoff}. */
+  public Task backoff(Duration first, Duration longest) {
+    return timing(
+        new Timing(
+            timing.notBefore(),
+            timing.deadline(),
+            timing.timeout(),
+            Optional.of(new Backoff(first, longest))));
   }
 
   /**

@@ -13,7 +13,9 @@ import java.util.Optional;
  */
 final class TaskChecks {
   private static final int MAX_ID_LENGTH = 200;
+  private static final int MAX_DERIVED_ID_LENGTH = 250;
   private static final int MAX_NAME_LENGTH = 100;
+  private static final Duration LONGEST_WAIT = Duration.ofDays(30);
   private static final Duration SHORTEST_PERIOD = Duration.ofMillis(100);
   private static final Duration LONGEST_PERIOD = Duration.ofDays(1);
 
@@ -26,12 +28,35 @@ final class TaskChecks {
   private TaskChecks() {}
 
   static String checkId(String id) {
-    if (!Names.isValid(id, MAX_ID_LENGTH, "._:-")) {
+    if (!Names.isValid(id, MAX_ID_LENGTH, "._:-") && !isDerived(id)) {
       throw new InvalidTaskException(
           "task id '%s' is not 1 to 200 letters, digits, '.', '_', ':' or '-'; leave it out to get one"
               .formatted(brief(id)));
     }
     return id;
+  }
+
+  /** The mesh derives ids by adding a colon and a suffix, so such ids may be longer. */
+  private static boolean isDerived(String id) {
+    return Names.isValid(id, MAX_DERIVED_ID_LENGTH, "._:-") && id.contains(":");
+  }
+
+  static void checkTimeout(Duration timeout) {
+    if (timeout.compareTo(SHORTEST_PERIOD) < 0 || timeout.compareTo(LONGEST_WAIT) > 0) {
+      throw new InvalidTaskException(
+          "the timeout %s is not in 100 ms to 30 days; leave it out if there is no limit"
+              .formatted(timeout));
+    }
+  }
+
+  static void checkBackoff(Duration first, Duration longest) {
+    if (first.compareTo(Duration.ofMillis(1)) < 0
+        || longest.compareTo(first) < 0
+        || longest.compareTo(LONGEST_WAIT) > 0) {
+      throw new InvalidTaskException(
+          "the back-off is from %s to %s; choose 1 ms to 30 days, the shorter pause first"
+              .formatted(first, longest));
+    }
   }
 
   static String checkName(String what, String name) {

@@ -5,6 +5,7 @@ import java.util.Optional;
 
 /** The task that a handler runs. Thread-safe. */
 public interface TaskContext extends DurableSteps {
+  /** Returns the id of the task. During a clean-up, that is the id of the cancelled task. */
   String id();
 
   String kind();

@@ -1,5 +1,6 @@
 package dev.mesh.task;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -20,5 +21,10 @@ public record TaskResult(String id, Bytes value, Optional<PeerId> peer, int atte
    */
   public <T> T as(Class<T> type) {
     return JsonValues.read(value, type);
+  }
+
+  /** Returns the result of a {@link TypedHandler} as a generic type, such as a list of records. */
+  public <T> T as(TypeReference<T> type) {
+    return JsonValues.readAs(value, type.getType());
   }
 }

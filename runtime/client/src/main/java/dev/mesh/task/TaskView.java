@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -132,6 +133,14 @@ public record TaskView(
   /** Returns the handler's result, if the task has completed; empty in listings. */
   public Optional<Bytes> result() {
     return output.result();
+  }
+
+  /** Returns the JSON of {@link DurableSteps#publish}, if there is any; empty in listings. */
+  public Optional<Bytes> state() {
+    return output.steps().stream()
+        .filter(it -> it.name().equals(StepNames.STATE))
+        .map(Step::preview)
+        .findAny();
   }
 
   /** Returns the reason why the task, or its latest attempt, has failed. */

@@ -1,7 +1,5 @@
 package dev.mesh.task;
 
-import dev.mesh.persistence.serialization.JsonValues;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import java.time.Duration;
 import java.util.List;
@@ -24,38 +22,10 @@ import java.util.concurrent.CompletionStage;
  * blocks. If a stage fails, its {@link TasksException} has the reason, and says whether the outcome
  * is known.
  */
-public interface Tasks {
+public interface Tasks extends HandlerRegistry {
 
   /** The maximum number of tasks that {@link #list} returns. */
   int MAX_LIST = 500;
-
-  /**
-   * Registers the handler of a kind at this peer, which runs tasks of that kind from now on.
-   * Replaces any earlier handler of that kind.
-   *
-   * @throws InvalidTaskException if {@code kind} is not a valid name
-   */
-  void handle(String kind, TaskHandler handler);
-
-  /**
-   * Registers a handler for payloads that are objects, see {@link Task#of(String, Object)}. A task
-   * with any other payload fails without retries.
-   */
-  default <T> void handle(String kind, Class<T> type, TypedHandler<T> handler) {
-    handle(
-        kind,
-        context -> {
-          T payload;
-          try {
-            payload = JsonValues.read(Bytes.wrap(context.payload()), type);
-          } catch (IllegalArgumentException e) {
-            throw new PermanentFailure(e.getMessage());
-          }
-          return handler
-              .handle(new TypedHandler.Input<>(payload, context))
-              .thenApply(result -> JsonValues.write(result).toArray());
-        });
-  }
 
   /**
    * Submits a task and waits for its result. The stage fails with {@code NOT_COMPLETED} if the task
@@ -101,7 +71,9 @@ public interface Tasks {
 
   /**
    * Cancels a task unless it has ended, and returns its new state. A running handler is
-   * interrupted, and its result is refused.
+   * interrupted, and its result is refused. The children of the task are cancelled, too. If its
+   * handler has begun with steps, the task {@code ID:cleanup} lets it clean up, see {@link
+   * dev.mesh.task.steps.Cancelled}.
    */
   CompletionStage<TaskView> cancel(String id);
 
@@ -127,6 +99,18 @@ public interface Tasks {
    * without the signal.
    */
   CompletionStage<TaskView> signal(String id, String name, byte[] value);
+
+  /**
+   * Queues a signal behind the others of its name. The handler takes them in that order. Repeating
+   * the call has no effect; it fails with {@code CONFLICT} if the task has another value under the
+   * same name and {@code signalId}, or has ended.
+   *
+   * @param signalId 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   */
+  default CompletionStage<TaskView> queueSignal(
+      String id, String name, String signalId, byte[] value) {
+    return unsupported("queueSignal");
+  }
 
   /** Returns the methods by which programs outside the mesh claim tasks. */
   TaskClaims claims();

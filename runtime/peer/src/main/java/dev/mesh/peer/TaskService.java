@@ -36,12 +36,14 @@ import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
 import dev.mesh.task.calls.MeshTasks;
+import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.service.AttemptCounts;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.Resources;
+import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.service.VerifiedTask;
 import java.time.Duration;
@@ -122,7 +124,8 @@ final class TaskService {
             tasks.maxPayload(),
             tasks.executionLog().map(ExecutionLog::new),
             AttemptCounts.get(system),
-            () -> started.orElseThrow());
+            StepCommands.of(tasks),
+            () -> (StepClaims) started.orElseThrow().claims());
     system.getWhenTerminated().thenAccept(done -> executions.close());
     this.actors =
         new TaskActors(

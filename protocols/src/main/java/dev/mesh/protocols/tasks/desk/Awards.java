@@ -101,6 +101,7 @@ final class Awards {
         new LastReport(running.token(), running.startedAt(), running.progress(), now, 0));
     if (running.startedAt() > 0) {
       recordStart(running.id(), running.token(), running.startedAt());
+      desk.started(running.id(), running.startedAt());
     } else if (queue.shouldRecall(task.get(), worker)) {
       worker.recall(running.id(), running.token());
     }
@@ -139,6 +140,8 @@ final class Awards {
       WorkerId holder = task.award().orElseThrow().worker();
       if (holder.isOutside()) {
         sessions.add(holder.session().orElseThrow());
+        // An earlier leader may have awarded the task.
+        desk.started(task.id(), task.award().orElseThrow().at());
         continue;
       }
       holders.add(holder.peer());

@@ -4,11 +4,8 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -29,6 +26,7 @@ final class CallHandler {
   private final TaskGroupWaiters groupWaiters;
   private final Timers overdue = new Timers();
   private final Claims claims;
+  private final WorkflowCalls workflows;
 
   CallHandler(Desk desk, LedgerState state, Desk.Parts parts) {
     this.desk = desk;
@@ -38,6 +36,7 @@ final class CallHandler {
     this.replies = parts.replies();
     this.waiters = new Waiters(replies::answer);
     this.submissions = new Submissions(desk, state, parts, waiters);
+    this.workflows = new WorkflowCalls(desk, state, parts, submissions);
     this.claims = new Claims(state, parts.queue(), replies::answer);
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
   }
@@ -82,7 +81,9 @@ final class CallHandler {
     } else if (call instanceof Call.Retry it) {
       retry(caller, it);
     } else if (call instanceof Call.Signal it) {
-      signal(caller, it);
+      workflows.signal(caller, it);
+    } else if (call instanceof Call.ReadSteps it) {
+      workflows.read(caller, it);
     } else if (call instanceof Call.Claim it) {
       claims.add(caller, it, timeAfter(it.waitMillis()));
     } else if (call instanceof Call.Withdraw it) {
@@ -94,7 +95,7 @@ final class CallHandler {
     } else if (call instanceof Call.Progress it) {
       progress(caller, it);
     } else if (call instanceof Call.Finish it) {
-      finish(caller, it);
+      workflows.finish(caller, it);
     } else if (call instanceof Call.ListTasks it) {
       replies.list(caller, it);
     } else if (call instanceof Call.SetPaused it) {
@@ -170,32 +171,6 @@ final class CallHandler {
     }
   }
 
-  private void signal(PeerId caller, Call.Signal call) {
-    Optional<String> kind = state.findBrief(call.id()).map(TaskRow::kind);
-    if (kind.isPresent() && !parts.shares().hasRoom(kind.get(), call.value().length(), 1)) {
-      replies.refuse(caller, call, Reason.FULL, submissions.whyFull(kind.get()));
-      return;
-    }
-    Draft draft = desk.draft();
-    draft.entry.signal(call.id(), Step.signal(call.name(), desk.wall(), call.value()));
-    draft.then(
-        verdict -> {
-          if (verdict != Verdict.CONFLICT && verdict != Verdict.TOO_MANY) {
-            replies.find(caller, call, call.id());
-          } else if (verdict == Verdict.CONFLICT) {
-            String message =
-                "task '%s' has the signal '%s' already, with another value; choose another name"
-                    .formatted(call.id(), call.name());
-            replies.refuse(caller, call, Reason.CONFLICT, message);
-          } else {
-            String message =
-                "task '%s' has no room for the signal '%s': a task can have %d signals with %d bytes"
-                    .formatted(call.id(), call.name(), Steps.MAX, Steps.MAX_SIGNAL_BYTES);
-            replies.refuse(caller, call, Reason.INVALID, message);
-          }
-        });
-  }
-
   /**
    * Assigns a task to a specific peer. The award in the answer shows whether that peer received the
    * task.
@@ -222,27 +197,6 @@ final class CallHandler {
     task.filter(it -> it.isHeld() && it.accepts(call.token()))
         .ifPresent(it -> awards.onProgress(it, call.progress(), desk.now()));
     replies.find(caller, call, call.id());
-  }
-
-  /**
-   * Handles a result from a program outside the mesh. The fencing token in the answer shows whether
-   * the result counts.
-   */
-  private void finish(PeerId caller, Call.Finish call) {
-    Result result = call.result();
-    Optional<TaskRecord> task =
-        state.openTask(result.id()).filter(it -> it.accepts(result.token()));
-    if (task.isPresent()) {
-      long startedAt = task.get().award().orElseThrow().at();
-      parts
-          .results()
-          .settle(
-              task.get(),
-              result.startedAt(startedAt),
-              verdict -> replies.find(caller, call, result.id()));
-    } else {
-      replies.find(caller, call, result.id());
-    }
   }
 
   private void pause(PeerId caller, Call.SetPaused call) {

@@ -21,8 +21,8 @@ import java.util.function.BiConsumer;
 
 /**
  * What the leader does to tasks without being asked each time: it ends tasks at their deadline or
- * behind a failed predecessor, cancels groups, and moves permits between ledgers. All of it goes in
- * lots, so that a million tasks do not hold up the others.
+ * behind a failed predecessor, cancels groups and children, and moves permits between ledgers. All
+ * of it goes in lots, so that a million tasks do not hold up the others.
  */
 final class Chores {
   /** The most changes for chores that are uncommitted at once. */
@@ -92,6 +92,8 @@ final class Chores {
     TaskRow task = state.findBrief(timer.position().id()).orElseThrow();
     if (timer.line().equals(Line.DEADLINES)) {
       stop(task.record(), Status.EXPIRED, then);
+    } else if (task.isAbandoned()) {
+      stop(task.record(), Status.CANCELLED, then);
     } else if (task.waits().failed().isPresent()) {
       String error =
           "it did not run because task '%s', which it waits for, did not complete; retry that task first"
@@ -99,7 +101,11 @@ final class Chores {
       desk.end(task.record(), 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
     } else {
       Draft draft = desk.draft();
-      draft.entry.yieldPermit(task.id());
+      if (task.permit().isHeld()) {
+        draft.entry.yieldPermit(task.id());
+      } else {
+        draft.entry.offerAgain(task.id());
+      }
       draft.then(then);
     }
   }

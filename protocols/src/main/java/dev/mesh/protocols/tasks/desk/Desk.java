@@ -3,7 +3,9 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Moment;
@@ -47,7 +49,8 @@ import java.util.function.Supplier;
  *   <li>which tasks are next: {@link Queues};
  *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
  *       mesh;
- *   <li>whether a failed task is retried: {@link Results};
+ *   <li>whether a failed task is retried: {@link Results}; when a run has taken too long: {@link
+ *       AttemptTimeouts};
  *   <li>what happens to a dead peer's tasks: {@link Awards};
  *   <li>deadlines, and tasks behind a failed one: {@link Chores};
  *   <li>how long ended tasks are kept: {@link Forgetting};
@@ -116,6 +119,7 @@ public final class Desk {
   private final TaskQueue queue;
   private final Awards awards;
   private final Results results;
+  private final AttemptTimeouts timeouts;
   private final Chores chores;
   private final DiskShares shares;
   private final Replies replies;
@@ -150,10 +154,11 @@ public final class Desk {
     queues = new Queues(state, clock);
     long maxHeldBytes = settings.maxHeldBytes() / ledger.count();
     queue = new TaskQueue(this, state, maxHeldBytes, queues.of(Line.Purpose.WORKER), ring);
-    awards = new Awards(this, state, queue, settings.lostAfterMillis());
-    results = new Results(this, state, settings, random);
-    chores = new Chores(this, state, awards, queues);
     shares = new DiskShares(state.kinds(), settings, ledger.count());
+    results = new Results(this, state, settings, shares, random);
+    timeouts = new AttemptTimeouts(this, state, results);
+    awards = new Awards(this, state, queue, settings.lostAfterMillis());
+    chores = new Chores(this, state, awards, queues);
     replies = new Replies(state, queue, awards);
     calls =
         new CallHandler(
@@ -212,6 +217,7 @@ public final class Desk {
     long now = now();
     queue.tick(now);
     calls.tick(now);
+    timeouts.tick(now);
     boolean changed = !present.equals(latestPresent);
     if (changed || now >= checkAt) {
       latestPresent = present;
@@ -330,6 +336,20 @@ public final class Desk {
 
   Optional<WorkerAccount> presentWorker(PeerId peer) {
     return workers.present().stream().filter(worker -> worker.peer().equals(peer)).findFirst();
+  }
+
+  boolean hasWorkerFor(Requirement requirement) {
+    return !Candidate.among(workers.present(), requirement).isEmpty();
+  }
+
+  /** Returns whether a peer of the mesh is away, or has not made its bid to this leader yet. */
+  boolean missesPeer() {
+    return workers.present().size() < ring.peers();
+  }
+
+  /** Notes the start of a held task's run, by the wall clock. */
+  void started(String id, long startedAt) {
+    timeouts.started(id, startedAt);
   }
 
   /** Updates the hash ring that places tasks. */

@@ -2,8 +2,11 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
@@ -23,12 +26,21 @@ final class Obstacles {
     long retryAt = task.record().tries().notBefore();
     long earliest =
         Math.max(task.spec().notBefore(), retryAt > now.steady() ? retryAt + now.offset() : 0);
-    if (!task.waits().tasks().isEmpty()) {
+    if (task.isAbandoned()) {
+      return Optional.of("it is being cancelled with its parent");
+    } else if (!task.waits().tasks().isEmpty()) {
       return Optional.of(otherTasks(task));
     } else if (task.sleepsUntil() > now.steady()) {
-      return Optional.of(sleep(task.record().steps(), now));
+      return Optional.of(handlerWaits(task.record().steps(), now));
     } else if (earliest > now.wall()) {
       return Optional.of("it starts at " + Instant.ofEpochMilli(earliest) + " or later");
+    } else if (!task.waits().unfit().workers().isEmpty()) {
+      List<TaskRecord.Note> notes = task.record().tries().notes();
+      return Optional.of(
+          "it waits for a worker with other code than %s: %s"
+              .formatted(
+                  String.join(", ", task.waits().unfit().workers()),
+                  notes.get(notes.size() - 1).text()));
     }
     return task.spec()
         .limit()
@@ -52,13 +64,35 @@ final class Obstacles {
             task.spec().after().anyEnd() ? "end" : "complete");
   }
 
-  private static String sleep(Steps steps, Stamp now) {
-    long until = steps.until() == Long.MAX_VALUE ? steps.until() : steps.until() + now.offset();
-    return steps
-        .awaits()
-        .flatMap(Wait::signal)
-        .map("its handler waits for the signal '%s'"::formatted)
-        .orElseGet(() -> "its handler sleeps until " + Instant.ofEpochMilli(until));
+  private static String handlerWaits(Steps steps, Stamp now) {
+    List<String> entries = steps.awaits().map(Wait::entries).orElseThrow();
+    if (entries.contains(Results.ROOM)) {
+      return "its handler waits for room on the disk for a child (mesh.tasks.max-open-bytes)";
+    }
+    List<String> events = entries.stream().flatMap(it -> event(it, steps).stream()).toList();
+    String named = String.join(" or ", events.subList(0, Math.min(MAX_NAMED, events.size())));
+    String more = events.size() > MAX_NAMED ? " or " + (events.size() - MAX_NAMED) + " more" : "";
+    String until =
+        steps.until() == Long.MAX_VALUE
+            ? ""
+            : " until " + Instant.ofEpochMilli(steps.until() + now.offset());
+    return "its handler " + (events.isEmpty() ? "sleeps" : "waits for " + named + more) + until;
+  }
+
+  /** Describes an awaited entry; empty for a plain timer. In a list, a history may be missing. */
+  private static Optional<String> event(String entry, Steps steps) {
+    Optional<Steps.Step> start = steps.find(StepNames.START + entry);
+    if (entry.startsWith(StepNames.SIGNAL)) {
+      return Optional.of("the signal '%s'".formatted(StepNames.signalOf(entry)));
+    } else if (StepNames.isChild(entry)) {
+      return start
+          .map(it -> "task '%s' to end".formatted(Started.Child.of(it).id()))
+          .or(() -> Optional.of("a child to end"));
+    }
+    return start
+        .map(it -> Started.Timer.of(it).note())
+        .filter(note -> !note.isEmpty())
+        .map(note -> "the retry of a step (%s)".formatted(note));
   }
 
   private static String limit(Limit limit) {

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /** Carries the ledger's {@link Mail} to the other ledgers, one batch at a time for each. */
 final class Post {
-  private static final int MAX_LETTERS = 500;
+  private static final int MAX_BATCH_BYTES = 250 * 1024;
 
   /**
    * The way to another ledger.
@@ -40,7 +40,7 @@ final class Post {
     for (int ledger : mail.addressees()) {
       Route route = routes.getOrDefault(ledger, new Route(0, 0));
       if (route.sendAt() <= desk.now()) {
-        Letter.Batch next = mail.unconfirmed(ledger, route.confirmed(), MAX_LETTERS);
+        Letter.Batch next = mail.unconfirmed(ledger, route.confirmed(), MAX_BATCH_BYTES);
         if (!next.letters().isEmpty()) {
           batches.put(ledger, next);
           routes.put(ledger, new Route(route.confirmed(), desk.now() + Desk.MAIL_TIMEOUT_MILLIS));

@@ -1,37 +1,62 @@
 package dev.mesh.protocols.tasks.desk;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
- * Decides what follows from the result of a handler: the end of the task, a retry after a pause, or
- * a wait. A result is confirmed to its worker when the log has committed that decision.
+ * Decides what follows from the result of a handler: new entries in its history, and then the end
+ * of the task, a retry after a pause, a wait, or another worker. A result is confirmed to its
+ * worker when the log has committed that decision.
  */
 final class Results {
+  /** What a handler waits for while the kind of its child has no room on the disk. */
+  static final String ROOM = "room:";
+
+  private static final long ROOM_PAUSE_MILLIS = 1_000;
+
+  /**
+   * How often a task is offered to all workers again while one that can run it may still come. Each
+   * round takes {@link TaskRow.Unfit#MILLIS}.
+   */
+  private static final int MAX_ROUNDS = 6;
+
   private final Desk desk;
   private final LedgerState state;
   private final DeskSettings settings;
+  private final DiskShares shares;
   private final RandomSource random;
   private Map<PeerId, RunCounts> runs = new LinkedHashMap<>();
 
-  Results(Desk desk, LedgerState state, DeskSettings settings, RandomSource random) {
+  Results(
+      Desk desk, LedgerState state, DeskSettings settings, DiskShares shares, RandomSource random) {
     this.desk = desk;
     this.state = state;
     this.settings = settings;
+    this.shares = shares;
     this.random = random;
   }
 
@@ -43,62 +68,128 @@ final class Results {
   }
 
   void receive(WorkerAccount worker, Result result) {
-    Optional<TaskRecord> task =
-        state.openTask(result.id()).filter(it -> it.accepts(result.token()));
-    if (result.outcome() == Outcome.STEP) {
-      storeStep(worker, result);
-    } else if (task.isPresent() && result.outcome() == Outcome.SUSPENDED) {
-      suspend(worker, result);
-    } else if (task.isPresent()) {
-      settle(task.get(), result, verdict -> settled(worker, result, verdict));
-    } else {
+    write(result, verdict -> answer(worker, result, verdict));
+  }
+
+  private void answer(WorkerAccount worker, Result result, Verdict verdict) {
+    Outcome outcome = result.outcome();
+    if (outcome != Outcome.STEP) {
       worker.confirm(result.id(), result.token());
+    } else if (verdict == Verdict.DONE) {
+      worker.stored(result.id(), result.token(), result.lastEntry());
+    } else {
+      worker.revoke(result.id(), result.token());
     }
-  }
-
-  /** Stores a step, or stops the run if its task has ended or moved to another worker. */
-  private void storeStep(WorkerAccount worker, Result result) {
-    Steps.Step step = Steps.Step.fromBytes(result.output());
-    Draft draft = desk.draft();
-    draft.entry.step(result.id(), result.token(), step);
-    draft.then(
-        verdict -> {
-          if (verdict == Verdict.DONE) {
-            worker.stored(result.id(), result.token(), step.name());
-          } else {
-            worker.revoke(result.id(), result.token());
-          }
-        });
-  }
-
-  private void suspend(WorkerAccount worker, Result result) {
-    Steps.Wait wait = Steps.Wait.fromBytes(result.output());
-    long until = desk.now() + Math.min(wait.millis(), Long.MAX_VALUE - desk.now());
-    Draft draft = desk.draft();
-    draft.entry.suspend(result.id(), result.token(), wait, until);
-    draft.then(verdict -> worker.confirm(result.id(), result.token()));
+    if (verdict == Verdict.DONE && (outcome == Outcome.SUCCESS || outcome.isFailure())) {
+      RunCounts run = outcome.isFailure() ? new RunCounts(0, 1) : new RunCounts(1, 0);
+      runs.merge(worker.peer(), run, RunCounts::plus);
+    }
   }
 
   /**
-   * Writes a retry or the end of the task, depending on the handler's result.
+   * Writes what follows from a result.
    *
-   * @param then the action to run when the change is committed
+   * @param then gets {@link Verdict#DONE} if all of the result counts, when that is committed
    */
-  void settle(TaskRecord task, Result result, AfterCommit then) {
-    int failures = task.tries().failures();
-    if (result.outcome() == Outcome.FAILURE && failures < task.content().readSpec().retries()) {
-      retry(result, failures + 1, then);
+  void write(Result result, AfterCommit then) {
+    TaskRow task =
+        state.find(result.id()).filter(it -> it.record().accepts(result.token())).orElse(null);
+    if (task == null && result.commands().isEmpty()) {
+      then.run(Verdict.STALE);
+    } else if (task == null) {
+      record(result, List.of(), then); // the task may have been cancelled in its first step
+    } else if (result.commands().isEmpty()) {
+      conclude(task, result, then);
     } else {
-      Status status = result.outcome() == Outcome.SUCCESS ? Status.COMPLETED : Status.FAILED;
-      End end = new End(status, result.output(), result.startedAt(), desk.wall());
-      desk.end(task, result.token(), end, then);
+      writeWithCommands(task, result, then);
     }
   }
 
-  private void retry(Result result, int failures, AfterCommit then) {
-    long notBefore = desk.now() + backoff(failures);
+  private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
+    Steps steps = task.record().steps();
+    List<StepCommand> commands =
+        result.commands().stream()
+            .filter(it -> !steps.has(it.entry()) || it.name().equals(StepNames.STATE))
+            .toList();
+    int withRoom = countWithDiskRoom(task, commands);
+    if (result.outcome() != Outcome.SUCCESS && !fit(steps, commands)) {
+      String error =
+          "the history is full at '%s': a task can have %d steps with %d bytes; store large results elsewhere, or continue the task as new"
+              .formatted(commands.get(0).name(), Steps.MAX, Steps.MAX_BYTES);
+      end(task.record(), result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
+    } else if (withRoom < commands.size()) {
+      record(result, commands.subList(0, withRoom), verdict -> {});
+      suspend(result, Wait.forTime(ROOM, ROOM_PAUSE_MILLIS), any -> then.run(Verdict.STALE));
+    } else if (result.outcome() == Outcome.STEP) {
+      record(result, commands, then);
+    } else {
+      record(result, commands, verdict -> {});
+      conclude(task, result, then);
+    }
+  }
+
+  private static boolean fit(Steps steps, List<StepCommand> commands) {
+    int bytes = commands.stream().mapToInt(StepCommand::entryBytes).sum();
+    return commands.isEmpty() || steps.hasRoom(Author.HANDLER, commands.size(), bytes);
+  }
+
+  /** Counts the commands before the first child whose kind has no room on the disk. */
+  private int countWithDiskRoom(TaskRow parent, List<StepCommand> commands) {
+    // Each open ancestor earns some more room, because it cannot end without its children.
+    int ancestors = 1 + (int) parent.id().chars().filter(it -> it == ':').count();
+    int count = 0;
+    for (StepCommand command : commands) {
+      if (command instanceof StepCommand.StartChild child
+          && !shares.hasRoom(child.content().readKind(), child.bytes(), ancestors)) {
+        break;
+      }
+      count++;
+    }
+    return count;
+  }
+
+  private void record(Result result, List<StepCommand> commands, AfterCommit then) {
     Draft draft = desk.draft();
-    draft.entry.retry(result.id(), result.token(), result.output().asUtf8(), notBefore);
+    draft.entry.record(result.id(), result.token(), commands);
+    draft.then(then);
+  }
+
+  private void conclude(TaskRow task, Result result, AfterCommit then) {
+    Outcome outcome = result.outcome();
+    int failures = task.record().tries().failures();
+    if (outcome == Outcome.SUCCESS) {
+      end(task.record(), result, Status.COMPLETED, result.output(), then);
+    } else if (outcome == Outcome.STEP) {
+      record(result, List.of(), then);
+    } else if (outcome == Outcome.SUSPENDED) {
+      suspend(result, Wait.fromBytes(result.output()), then);
+    } else if (outcome == Outcome.FAILURE && failures < task.spec().retries()) {
+      long notBefore = desk.now() + backoff(task.spec(), failures + 1);
+      Draft draft = desk.draft();
+      draft.entry.retry(result.id(), result.token(), result.output().asUtf8(), notBefore);
+      draft.then(then);
+    } else if (outcome == Outcome.CONTINUED) {
+      Draft draft = desk.draft();
+      draft.entry.continueAsNew(
+          result.id(), result.token(), Continuation.fromBytes(result.output()));
+      draft.then(then);
+    } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task)) {
+      Draft draft = desk.draft();
+      draft.entry.passOn(result.id(), result.token(), result.output().asUtf8());
+      draft.then(then);
+    } else {
+      end(task.record(), result, Status.FAILED, result.output(), then);
+    }
+  }
+
+  private void end(TaskRecord task, Result result, Status how, Bytes output, AfterCommit then) {
+    desk.end(task, result.token(), new End(how, output, result.startedAt(), desk.wall()), then);
+  }
+
+  private void suspend(Result result, Wait wait, AfterCommit then) {
+    long until = desk.now() + Math.min(wait.millis(), Long.MAX_VALUE - desk.now());
+    Draft draft = desk.draft();
+    draft.entry.suspend(result.id(), result.token(), wait, until);
     draft.then(then);
   }
 
@@ -106,16 +197,22 @@ final class Results {
    * Returns the pause before the next retry: exponential backoff, shortened at random by up to
    * half.
    */
-  private long backoff(int failures) {
-    long pause = settings.backoff().after(failures).toMillis();
+  private long backoff(TaskSpec spec, int failures) {
+    long pause = spec.attempts().backoff().orElseGet(settings::backoff).after(failures).toMillis();
     return random.between(pause / 2, pause);
   }
 
-  private void settled(WorkerAccount worker, Result result, Verdict verdict) {
-    worker.confirm(result.id(), result.token());
-    if (verdict == Verdict.DONE) {
-      boolean success = result.outcome() == Outcome.SUCCESS;
-      runs.merge(worker.peer(), new RunCounts(success ? 1 : 0, success ? 0 : 1), RunCounts::plus);
-    }
+  /**
+   * Returns whether a worker with another build may run a task that its present worker cannot run.
+   * The desk knows only the peers that are present, so it gives other workers some rounds to come.
+   */
+  private boolean mayFitElsewhere(TaskRow task) {
+    WorkerId holder = task.record().award().orElseThrow().worker();
+    TaskRow.Unfit unfit = task.waits().unfit();
+    Requirement elsewhere =
+        Requirement.fromBytes(task.requirement()).avoiding(List.of(holder.peer().value()));
+    return unfit.workers().size() < TaskRow.Unfit.MAX_WORKERS
+        && (desk.hasWorkerFor(elsewhere)
+            || (unfit.rounds() < MAX_ROUNDS && (holder.isOutside() || desk.missesPeer())));
   }
 }

@@ -110,7 +110,9 @@ final class Submissions {
   private void submit(
       PeerId caller, Call.Submit call, TaskSpec spec, String kind, boolean isKnown) {
     long bytes = TaskRecord.bytes(call.id(), call.content());
-    boolean isNew = uncommitted.merge(call.id(), 1, Integer::sum) == 1 && !isKnown;
+    // An uncommitted entry may start a child with the same id, which has a colon.
+    boolean isNew =
+        uncommitted.merge(call.id(), 1, Integer::sum) == 1 && !isKnown && !call.id().contains(":");
     Optional<WorkerAccount> winner = parts.queue().choose(call.id(), spec);
     winner.ifPresent(WorkerAccount::pledge);
     parts.shares().addUncommitted(kind, bytes);

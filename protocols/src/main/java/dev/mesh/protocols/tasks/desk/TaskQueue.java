@@ -96,7 +96,7 @@ final class TaskQueue {
    */
   boolean shouldRecall(TaskRow task, WorkerAccount holder) {
     return !pinned.contains(task.id())
-        && (holder.isOverbooked() || waiting.canStartElsewhere(task.spec().requirement(), holder));
+        && (holder.isOverbooked() || waiting.canStartElsewhere(task.requirement(), holder));
   }
 
   /** Awards tasks to workers that have room. */
@@ -172,6 +172,9 @@ final class TaskQueue {
         verdict -> {
           lines.release(task.id());
           awardingBytes -= task.bytes();
+          if (verdict == Verdict.DONE && winner.isOutside()) {
+            desk.started(task.id(), desk.wall());
+          }
           then.accept(
               state
                   .heldTask(task.id())
@@ -189,7 +192,7 @@ final class TaskQueue {
     } else if (wanted.task().isPresent()) {
       return waitingTask(wanted.task().get())
           .filter(it -> !state.isPaused(it.kind()) && state.hasPermitFor(it, desk.now()))
-          .filter(it -> !Requirement.fromBytes(it.spec().requirement()).avoided().contains(name))
+          .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
           .flatMap(TaskRow::turn)
           .filter(it -> it.position().due() <= it.line().time(desk.stamp()))
           .map(Place::position);
@@ -207,6 +210,6 @@ final class TaskQueue {
   /** Returns the reason why a task waits, as a text for users. */
   String why(TaskRow task) {
     return Obstacles.of(task, state, desk.stamp())
-        .orElseGet(() -> waiting.why(task.id(), task.spec().requirement()));
+        .orElseGet(() -> waiting.why(task.id(), task.requirement()));
   }
 }

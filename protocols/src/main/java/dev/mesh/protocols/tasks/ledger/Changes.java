@@ -4,6 +4,7 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -51,8 +52,20 @@ public interface Changes {
    */
   Verdict giveBack(String id, long token, boolean lost, String why);
 
-  /** Stores a finished step. */
+  /** Stores a finished step. Only entries of data format 4 have this change. */
   Verdict step(String id, long token, Step step);
+
+  /** Adds the timers that are over to the history, and carries out the commands of the handler. */
+  Verdict record(String id, long token, List<StepCommand> commands);
+
+  /** Ends the run of a handler, and lets the task start afresh. */
+  Verdict continueAsNew(String id, long token, Continuation next);
+
+  /** Lets a task wait for another worker, because the code at its present one cannot run it. */
+  Verdict passOn(String id, long token, String why);
+
+  /** Lets the workers that could not run a task try again, because they may have new code. */
+  Verdict offerAgain(String id);
 
   /**
    * Ends the run of a handler that waits. The handler runs again when the wait is over, at {@code
@@ -60,8 +73,11 @@ public interface Changes {
    */
   Verdict suspend(String id, long token, Wait wait, long until);
 
-  /** Stores a signal for a task. */
+  /** Stores the first signal of a name. */
   Verdict signal(String id, Step signal);
+
+  /** Stores a signal behind the others of its name, once for each {@code signalId}. */
+  Verdict queueSignal(String id, Step signal, String signalId);
 
   /**
    * Opens a failed task again. It keeps its finished steps.

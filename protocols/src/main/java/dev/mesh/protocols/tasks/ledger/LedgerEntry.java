@@ -45,6 +45,11 @@ public final class LedgerEntry {
   private static final int DELIVER = 20;
   private static final int DELIVERED = 21;
   private static final int SUBMIT_NEW = 22;
+  private static final int RECORD = 23;
+  private static final int QUEUE_SIGNAL = 24;
+  private static final int CONTINUE = 25;
+  private static final int PASS_ON = 26;
+  private static final int OFFER_AGAIN = 27;
 
   /** The first byte of a stamped entry. An unstamped one begins with its time, and so with 0. */
   private static final int STAMPED = 1;
@@ -144,9 +149,21 @@ public final class LedgerEntry {
     begin(RETURN, id, why.length()).i64(token).u8(lost ? 1 : 0).text(why);
   }
 
-  public void step(String id, long token, Step step) {
-    begin(STEP, id, step.bytes()).i64(token);
-    step.writeTo(out);
+  public void record(String id, long token, List<StepCommand> commands) {
+    begin(RECORD, id, StepCommand.bytes(commands)).i64(token).list(commands, StepCommand::writeTo);
+  }
+
+  public void continueAsNew(String id, long token, Continuation next) {
+    Bytes binary = next.toBytes();
+    begin(CONTINUE, id, binary.length()).i64(token).bytes(binary);
+  }
+
+  public void passOn(String id, long token, String why) {
+    begin(PASS_ON, id, why.length()).i64(token).text(why);
+  }
+
+  public void offerAgain(String id) {
+    begin(OFFER_AGAIN, id, 0);
   }
 
   public void suspend(String id, long token, Wait wait, long until) {
@@ -155,9 +172,9 @@ public final class LedgerEntry {
     out.i64(until);
   }
 
-  public void signal(String id, Step signal) {
-    begin(SIGNAL, id, signal.bytes());
-    signal.writeTo(out);
+  public void signal(String id, Step signal, Optional<String> signalId) {
+    signal.writeTo(begin(signalId.isPresent() ? QUEUE_SIGNAL : SIGNAL, id, signal.bytes()));
+    signalId.ifPresent(out::text);
   }
 
   public void started(String id, long token, long startedAt) {
@@ -284,6 +301,11 @@ public final class LedgerEntry {
       case STEP -> to.step(id, in.i64(), Step.readFrom(in));
       case SUSPEND -> to.suspend(id, in.i64(), Wait.readFrom(in), in.i64());
       case SIGNAL -> to.signal(id, Step.readFrom(in));
+      case QUEUE_SIGNAL -> to.queueSignal(id, Step.readFrom(in), in.text());
+      case RECORD -> to.record(id, in.i64(), in.list(StepCommand::readFrom));
+      case CONTINUE -> to.continueAsNew(id, in.i64(), Continuation.fromBytes(in.bytes()));
+      case PASS_ON -> to.passOn(id, in.i64(), in.text());
+      case OFFER_AGAIN -> to.offerAgain(id);
       case REOPEN -> {
         TaskRecord failed = TaskRecord.fromBytes(in.bytes());
         TaskSpec.checkReadable(failed.content().spec());

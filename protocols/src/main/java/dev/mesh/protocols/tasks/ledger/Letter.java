@@ -2,7 +2,9 @@ package dev.mesh.protocols.tasks.ledger;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A message from the state of one ledger to the state of another. The letters between two ledgers
@@ -14,8 +16,13 @@ public sealed interface Letter {
 
   record Unwatch(String task, String dependent) implements Letter {}
 
-  /** Answers a {@link Watch}. An unknown task has not completed. */
-  record Ended(String task, String dependent, boolean completed) implements Letter {}
+  /**
+   * Answers a {@link Watch}. An unknown task has not completed.
+   *
+   * @param result the result of a completed task, unless it is no longer kept
+   */
+  record Ended(String task, String dependent, boolean completed, Optional<Bytes> result)
+      implements Letter {}
 
   /**
    * Asks the ledger of a limit's key for a permit.
@@ -51,8 +58,8 @@ public sealed interface Letter {
     }
   }
 
-  /** The size of a letter with two long ids. */
-  int MAX_BYTES = 512;
+  /** The size of a letter with two long ids, without a result. */
+  int MAX_BYTES = 520;
 
   int WATCH = 1;
   int UNWATCH = 2;
@@ -61,6 +68,11 @@ public sealed interface Letter {
   int GRANT = 5;
   int RELEASE = 6;
 
+  /** Returns at least the size of the binary form. */
+  default int bytes() {
+    return MAX_BYTES + (this instanceof Ended it ? it.result().map(Bytes::length).orElse(0) : 0);
+  }
+
   default void writeTo(BinaryWriter out) {
     if (this instanceof Watch it) {
       out.u8(WATCH).text(it.task()).text(it.dependent());
@@ -68,6 +80,7 @@ public sealed interface Letter {
       out.u8(UNWATCH).text(it.task()).text(it.dependent());
     } else if (this instanceof Ended it) {
       out.u8(ENDED).text(it.task()).text(it.dependent()).flag(it.completed());
+      out.optional(it.result(), (result, to) -> to.bytes(result));
     } else if (this instanceof Ask it) {
       it.limit().writeTo(out.u8(ASK).i64(it.ticket()));
       it.place().writeTo(out);
@@ -84,7 +97,7 @@ public sealed interface Letter {
     return switch (code) {
       case WATCH -> new Watch(in.text(), in.text());
       case UNWATCH -> new Unwatch(in.text(), in.text());
-      case ENDED -> new Ended(in.text(), in.text(), in.flag());
+      case ENDED -> new Ended(in.text(), in.text(), in.flag(), in.optional(BinaryReader::bytes));
       case ASK -> new Ask(in.i64(), Limit.readFrom(in), Place.readFrom(in), in.i64());
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());

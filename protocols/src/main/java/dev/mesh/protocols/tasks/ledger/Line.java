@@ -15,7 +15,7 @@ import dev.mesh.protocols.placement.Requirement;
 public record Line(Purpose purpose, Bytes requirement, int priority, int shard, Timing timing) {
   public static final Line DEADLINES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.WALL);
 
-  /** The tasks that must fail because of a predecessor, or give back an unused permit. */
+  /** The tasks that must end because of another task, or give up a permit or a restriction. */
   public static final Line CHORES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.STEADY);
 
   /** What the leader does with the head of a line. The order is part of the binary form. */

@@ -3,29 +3,33 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * The durable steps of a task. A handler that runs again gets the results of the finished steps,
- * and does not repeat them. Immutable.
+ * The history of a task: whatever its handler has seen and acted on, or may see next. A handler
+ * that runs again gets the same entries, and does not repeat their steps. {@link StepNames} lists
+ * the kinds of entries. Immutable.
  *
- * @param finished the finished steps and the signals that have arrived, oldest first
- * @param awaits the latest event that the handler has waited for
+ * @param finished the entries, oldest first. Of two entries with the same name, the later counts
+ * @param awaits the events that the handler waits for
  * @param until when that wait ends at the latest, by the ledger's steady clock
  */
 public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
-  /** The maximum number of steps of a task. The same maximum applies to its signals. */
-  public static final int MAX = 1_000;
+  /** The maximum number of entries of each {@link Author}. */
+  public static final int MAX = 25_000;
 
-  /** The maximum size of the names and results of a task's steps, in bytes. */
-  public static final int MAX_BYTES = 128 * 1024;
+  /** The maximum size of the names and values of each author's entries, in bytes. */
+  public static final int MAX_BYTES = 4 << 20;
 
-  /** The maximum size of the names and values of a task's signals: one largest value fits. */
-  public static final int MAX_SIGNAL_BYTES = 257 * 1024;
+  /** The maximum size of one value, in bytes. */
+  public static final int MAX_VALUE_BYTES = 256 * 1024;
+
+  /** The maximum size of the published state, in bytes. */
+  public static final int MAX_STATE_BYTES = 32 * 1024;
 
   public static final Steps NONE = new Steps(List.of(), Optional.empty(), 0);
 
@@ -35,36 +39,33 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   private static final int PREVIEW_BYTES = 400;
   private static final int ALL_PREVIEWS_BYTES = 16 * 1024;
 
+  /** The most previews. A history of data format 4 has no more entries, and so stays whole. */
+  private static final int MAX_PREVIEWS = 2_000;
+
   /**
-   * A finished step, or a signal.
+   * An entry of the history.
    *
-   * @param name the name of the step; the name of a signal starts with {@value #SIGNAL}
-   * @param at the time at which the step finished or the signal arrived, in wall clock milliseconds
-   * @param peer the id of the peer that has run the step; empty for a signal
+   * @param name see {@link StepNames}
+   * @param at the time of the entry, in wall clock milliseconds
+   * @param peer the id of the peer that has run the step; empty if no peer has
    */
   public record Step(String name, long at, Bytes result, String peer) {
-    private static final String SIGNAL = "signal:";
-
-    /** Creates a step without a peer. The worker adds its peer id when it reports the step. */
     public Step(String name, long at, Bytes result) {
       this(name, at, result, "");
     }
 
-    public Step runAt(PeerId worker) {
-      return new Step(name, at, result, worker.value());
-    }
-
+    /** Returns the entry of the first signal with this name. */
     public static Step signal(String name, long at, Bytes value) {
       return new Step(signalName(name), at, value);
     }
 
-    /** Returns the name of the step that stands for a signal. */
+    /** Returns the name of the entry of the first signal with this name. */
     public static String signalName(String signal) {
-      return SIGNAL + signal;
+      return StepNames.signal(signal, 1);
     }
 
     public boolean isSignal() {
-      return name.startsWith(SIGNAL);
+      return name.startsWith(StepNames.SIGNAL);
     }
 
     /** Returns the number of bytes of the name and the result. */
@@ -72,50 +73,48 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
       return name.length() + result.length();
     }
 
-    void writeTo(BinaryWriter out) {
+    public Step withResult(Bytes other) {
+      return new Step(name, at, other, peer);
+    }
+
+    public void writeTo(BinaryWriter out) {
       out.text(name).i64(at).bytes(result).text(peer);
     }
 
-    public Bytes toBytes() {
-      BinaryWriter out = new BinaryWriter(OVERHEAD + bytes());
-      writeTo(out);
-      return out.done();
-    }
-
-    public static Step fromBytes(Bytes bytes) {
-      return readFrom(new BinaryReader(bytes));
-    }
-
-    static Step readFrom(BinaryReader in) {
+    public static Step readFrom(BinaryReader in) {
       return new Step(in.text(), in.i64(), in.bytes(), in.text());
     }
   }
 
   /**
-   * The event that a handler waits for between two runs: a time, a signal, or the end of a task.
+   * The events that a handler waits for between two runs. Any one of them ends the wait.
    *
-   * @param step the name of the step that waits; {@link Step#signalName} for a signal
-   * @param millis the length of the wait; {@link Long#MAX_VALUE} if it has no limit
-   * @param task the id of the task that the handler waits for, if any
+   * @param step the names of the awaited entries, separated by spaces
+   * @param millis the longest wait; {@link Long#MAX_VALUE} if only an entry ends it
+   * @param task the child that a handler of data format 4 waits for
    */
   public record Wait(String step, long millis, Optional<String> task) {
+    /** The maximum number of awaited entries. */
+    public static final int MAX_ENTRIES = 100;
+
+    public static Wait forAny(List<String> entries) {
+      return new Wait(String.join(" ", entries), Long.MAX_VALUE, Optional.empty());
+    }
+
     public static Wait forTime(String step, long millis) {
       return new Wait(step, millis, Optional.empty());
     }
 
     public static Wait forSignal(String signal) {
-      return new Wait(Step.signalName(signal), Long.MAX_VALUE, Optional.empty());
+      return forAny(List.of(Step.signalName(signal)));
     }
 
     public static Wait forTask(String step, String id) {
       return new Wait(step, Long.MAX_VALUE, Optional.of(id));
     }
 
-    /** Returns the name of the signal that the handler waits for, if any. */
-    public Optional<String> signal() {
-      return step.startsWith(Step.SIGNAL)
-          ? Optional.of(step.substring(Step.SIGNAL.length()))
-          : Optional.empty();
+    public List<String> entries() {
+      return List.of(step.split(" "));
     }
 
     public Bytes toBytes() {
@@ -140,102 +139,196 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   }
 
   public Steps {
-    finished = List.copyOf(finished);
+    finished = StepList.of(finished);
   }
+
+  /** Returns a history in which the handler waits for nothing. */
+  public static Steps of(List<Step> entries) {
+    return new Steps(entries, Optional.empty(), 0);
+  }
+
+  private StepList list() {
+    return (StepList) finished;
+  }
+
+  // ---- reading
 
   public Optional<Step> find(String name) {
-    return finished.stream().filter(step -> step.name().equals(name)).findFirst();
+    int position = list().positionOf(name);
+    return position < 0 ? Optional.empty() : Optional.of(finished.get(position));
   }
 
-  /** Returns whether there is room for one more step, or for one more signal. */
-  public boolean hasRoomFor(Step next) {
-    return hasRoomFor(next, next.isSignal() ? MAX_SIGNAL_BYTES : MAX_BYTES);
+  public boolean has(String name) {
+    return list().positionOf(name) >= 0;
   }
 
-  /** Returns whether there is such room within {@code maxBytes}. */
-  public boolean hasRoomFor(Step next, int maxBytes) {
-    int count = 1;
-    int bytes = next.bytes();
-    for (Step step : finished) {
-      if (step.isSignal() == next.isSignal()) {
-        count++;
-        bytes += step.bytes();
+  /** Returns whether the entry is there, or stands for a task that has ended without a result. */
+  public boolean hasOutcome(String name) {
+    return has(name)
+        || find(StepNames.ENDED + name).filter(it -> !it.result().isEmpty()).isPresent();
+  }
+
+  /** Returns whether the handler has used durable steps. */
+  public boolean hasBegun() {
+    return list().count(Author.HANDLER) > (has(StepNames.STATE) ? 1 : 0);
+  }
+
+  /** Returns whether an author has room for so many more entries with so many bytes. */
+  public boolean hasRoom(Author author, int entries, int bytes) {
+    return list().count(author) + entries <= MAX && list().bytes(author) + bytes <= MAX_BYTES;
+  }
+
+  /** Returns the entries from a position on that fit into {@code maxBytes}. */
+  public List<Step> page(int from, int maxBytes) {
+    int first = Math.min(from, finished.size());
+    int end = first;
+    for (int left = maxBytes; end < finished.size(); end++) {
+      left -= bytesOf(finished.get(end));
+      if (left < 0) {
+        break;
       }
     }
-    return count <= MAX && bytes <= maxBytes;
-  }
-
-  /** Returns the steps with {@code step} added, unless a step with the same name exists. */
-  public Steps with(Step step) {
-    if (find(step.name()).isPresent()) {
-      return this;
-    }
-    List<Step> all = new ArrayList<>(finished);
-    all.add(step);
-    return new Steps(all, awaits, until);
-  }
-
-  Steps waitingFor(Wait next, long nextUntil) {
-    return new Steps(finished, Optional.of(next), nextUntil);
-  }
-
-  /** Returns the steps with only the beginning of each result. */
-  Steps withPreviews() {
-    if (finished.isEmpty()) {
-      return this;
-    }
-    int bytes = Math.min(PREVIEW_BYTES, ALL_PREVIEWS_BYTES / Math.max(1, finished.size()));
-    return mapResults(result -> result.slice(0, Math.min(bytes, result.length())));
-  }
-
-  /** Returns a copy that does not share its bytes with a larger array. */
-  Steps copy() {
-    return mapResults(result -> Bytes.wrap(result.toArray()));
-  }
-
-  private Steps mapResults(UnaryOperator<Bytes> change) {
-    return finished.isEmpty()
-        ? this
-        : new Steps(
-            finished.stream()
-                .map(
-                    step ->
-                        new Step(step.name(), step.at(), change.apply(step.result()), step.peer()))
-                .toList(),
-            awaits,
-            until);
+    return end - first == finished.size() ? finished : List.copyOf(finished.subList(first, end));
   }
 
   /** Returns the approximate size, in memory and in binary form. */
   public int bytes() {
-    int sum = 0;
-    for (Step step : finished) {
-      sum += OVERHEAD + step.bytes();
-    }
-    return sum;
+    StepList all = list();
+    return OVERHEAD * all.size()
+        + all.bytes(Author.HANDLER)
+        + all.bytes(Author.SENDER)
+        + all.bytes(Author.LEDGER);
   }
 
+  /** Returns the approximate size of an entry, in memory and in binary form. */
+  public static int bytesOf(Step step) {
+    return OVERHEAD + step.bytes();
+  }
+
+  /** Returns the wait of the handler, unless one of its entries is there. */
+  public Optional<Wait> unfinishedWait() {
+    return awaits.isEmpty()
+        ? awaits
+        : awaits.filter(
+            it -> it.task().isEmpty() && it.entries().stream().noneMatch(this::hasOutcome));
+  }
+
+  // ---- changing
+
+  /** Returns the history with {@code step} added, unless an entry has the same name. */
+  public Steps with(Step step) {
+    return has(step.name()) ? this : plus(step);
+  }
+
+  /** Returns the history with {@code step} added, which hides any entry with the same name. */
+  public Steps plus(Step step) {
+    return new Steps(list().plus(step), awaits, until);
+  }
+
+  /** Returns the history with {@code step} in the place of the entry with the same name. */
+  public Steps replacing(Step step) {
+    return has(step.name()) ? map(it -> it.name().equals(step.name()) ? step : it) : plus(step);
+  }
+
+  /** Returns a history whose wait ends at {@code latest}, or with the first awaited timer. */
+  Steps waitingFor(Wait next, long latest) {
+    long end = latest;
+    for (String entry : next.entries()) {
+      Optional<Step> start = find(StepNames.START + entry).filter(Started.Timer::isStoredIn);
+      end = Math.min(end, start.map(it -> Started.Timer.of(it).due()).orElse(end));
+    }
+    return new Steps(finished, Optional.of(next), end);
+  }
+
+  /** Returns whether a running timer is over at this steady time. */
+  public boolean hasDueTimer(long steadyNow) {
+    return list().nextTimer() <= steadyNow;
+  }
+
+  /** Returns the history with an entry for each timer that is over, in the order of their ends. */
+  public Steps withDueTimers(Stamp now) {
+    if (!hasDueTimer(now.steady())) {
+      return this;
+    }
+    StepList all = list();
+    for (Step start : all.runningTimers()) {
+      long due = Started.Timer.of(start).due();
+      if (due <= now.steady()) {
+        all = all.plus(new Step(Started.nameOf(start), due + now.offset(), Bytes.EMPTY));
+      }
+    }
+    return new Steps(all.withoutEndedTimers(), awaits, until);
+  }
+
+  /** Returns the history for the next run, which ends the wait. */
+  public Steps woken(Stamp now) {
+    Steps due = withDueTimers(now);
+    if (awaits.isEmpty()) {
+      return due;
+    }
+    // A sleep of data format 4 has no timer: its wait has the time.
+    Wait wait = awaits.get();
+    boolean hasSlept = wait.millis() != Long.MAX_VALUE && wait.step().startsWith(StepNames.SLEEP);
+    return of((hasSlept ? due.with(new Step(wait.step(), now.wall(), Bytes.EMPTY)) : due).finished);
+  }
+
+  /** Returns the history with its timers and its wait moved to a clock that is so far ahead. */
+  Steps withWaitsMoved(long millis) {
+    Steps moved = map(it -> Started.Timer.isStoredIn(it) ? moved(it, millis) : it);
+    boolean isTimed = until != 0 && until != Long.MAX_VALUE;
+    return new Steps(moved.finished, awaits, until + (isTimed ? millis : 0));
+  }
+
+  private static Step moved(Step start, long millis) {
+    Started.Timer timer = Started.Timer.of(start);
+    return start.withResult(new Started.Timer(timer.due() + millis, timer.note()).toBytes());
+  }
+
+  /** Returns the entries that users see: the latest ones, with the beginning of each value. */
+  public Steps withPreviews() {
+    if (finished.isEmpty()) {
+      return this;
+    }
+    List<Step> shown = finished.stream().filter(it -> StepNames.isShown(it.name())).toList();
+    List<Step> previews = new ArrayList<>();
+    int omitted = shown.size() > MAX_PREVIEWS ? shown.size() - MAX_PREVIEWS + 2 : 0;
+    if (omitted > 0) {
+      previews.add(new Step(StepNames.OMITTED, shown.get(0).at(), Bytes.utf8("" + omitted)));
+      shown.stream().limit(omitted).filter(Steps::isShownWhole).limit(1).forEach(previews::add);
+    }
+    int bytes = Math.min(PREVIEW_BYTES, ALL_PREVIEWS_BYTES / Math.max(1, shown.size() - omitted));
+    for (Step step : shown.subList(omitted, shown.size())) {
+      boolean fits = step.result().length() <= bytes || isShownWhole(step);
+      previews.add(fits ? step : step.withResult(step.result().slice(0, bytes)));
+    }
+    return new Steps(previews, awaits, until);
+  }
+
+  private static boolean isShownWhole(Step step) {
+    return step.name().equals(StepNames.STATE) || step.name().equals(StepNames.CLEANUP);
+  }
+
+  /** Returns a copy that does not share its bytes with a larger array. */
+  Steps copy() {
+    return map(step -> step.withResult(Bytes.wrap(step.result().toArray())));
+  }
+
+  private Steps map(UnaryOperator<Step> change) {
+    return finished.isEmpty()
+        ? this
+        : new Steps(finished.stream().map(change).toList(), awaits, until);
+  }
+
+  // ---- binary form
+
   public void writeTo(BinaryWriter out) {
-    out.i32(finished.size());
-    finished.forEach(step -> step.writeTo(out));
-    out.u8(awaits.isPresent() ? 1 : 0);
-    awaits.ifPresent(it -> it.writeTo(out));
-    out.i64(until);
+    out.list(finished, Step::writeTo).optional(awaits, Wait::writeTo).i64(until);
   }
 
   public static Steps readFrom(BinaryReader in) {
-    int count = in.count();
-    List<Step> finished = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      finished.add(Step.readFrom(in));
-    }
+    List<Step> finished = in.list(Step::readFrom);
     Optional<Wait> awaits = in.optional(Wait::readFrom);
     long until = in.i64();
-    return count == 0 && awaits.isEmpty() ? NONE : new Steps(finished, awaits, until);
-  }
-
-  /** Returns the time or signal that the handler waits for, unless its step has finished. */
-  public Optional<Wait> unfinishedWait() {
-    return awaits.filter(wait -> wait.task().isEmpty() && find(wait.step()).isEmpty());
+    return finished.isEmpty() && awaits.isEmpty() ? NONE : new Steps(finished, awaits, until);
   }
 }

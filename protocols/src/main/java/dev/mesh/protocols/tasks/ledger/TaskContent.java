@@ -54,6 +54,9 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     }
     spec.limit().ifPresent(limit -> sum.update(Bytes.utf8(digestText(limit)).buffer()));
     spec.group().ifPresent(group -> sum.update(Bytes.utf8(group).buffer()));
+    if (spec.attempts().hasTimes()) {
+      sum.update(spec.attempts().timesToBytes().buffer());
+    }
     return sum.getValue();
   }
 

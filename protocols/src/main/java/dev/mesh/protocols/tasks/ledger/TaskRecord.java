@@ -214,11 +214,11 @@ public record TaskRecord(
   /** Returns the record with its waits moved to a clock that is so far ahead. */
   public TaskRecord withWaitsMoved(long millis) {
     long notBefore = tries.notBefore() == 0 ? 0 : tries.notBefore() + millis;
-    boolean isTimed = steps.until() != 0 && steps.until() != Long.MAX_VALUE;
+
     return with(
         award,
         new Tries(tries.failures(), tries.losses(), notBefore, tries.notes()),
-        new Steps(steps.finished(), steps.awaits(), steps.until() + (isTimed ? millis : 0)));
+        steps.withWaitsMoved(millis));
   }
 
   /** Returns a copy that does not share its bytes with a larger array. */

@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -11,7 +12,7 @@ import java.util.Optional;
  *
  * @param requirement the binary form of a {@link Requirement}
  * @param priority -100 to 100; among waiting tasks, a higher priority goes first
- * @param retries the number of retries after failures of the handler, 0 to 100
+ * @param attempts how often the task is tried, and for how long
  * @param notBefore the earliest start; 0 if there is none
  * @param deadline the time at which the task expires; {@link Long#MAX_VALUE} if it does not
  * @param after the tasks that must end first
@@ -21,7 +22,7 @@ import java.util.Optional;
 public record TaskSpec(
     Bytes requirement,
     int priority,
-    int retries,
+    Attempts attempts,
     long notBefore,
     long deadline,
     Predecessors after,
@@ -36,7 +37,44 @@ public record TaskSpec(
 
   private static final int TRACE = 8;
   private static final int TRACE_STATE = 16;
-  private static final int KNOWN_FLAGS = PREDECESSORS | LIMIT | GROUP | TRACE | TRACE_STATE;
+  private static final int TIMES = 32;
+  private static final int KNOWN_FLAGS = PREDECESSORS | LIMIT | GROUP | TRACE | TRACE_STATE | TIMES;
+
+  /** Creates the spec of a task without a time-out and with the mesh's back-off. */
+  public TaskSpec(
+      Bytes requirement,
+      int priority,
+      int retries,
+      long notBefore,
+      long deadline,
+      Predecessors after,
+      Optional<Limit> limit,
+      Optional<String> group) {
+    this(requirement, priority, Attempts.of(retries), notBefore, deadline, after, limit, group);
+  }
+
+  public int retries() {
+    return attempts.retries();
+  }
+
+  /** Returns the spec of a task that waits for any end of one other task. */
+  public TaskSpec afterAny(String task) {
+    Predecessors only = new Predecessors(List.of(task), true);
+    return new TaskSpec(requirement, priority, attempts, notBefore, deadline, only, limit, group);
+  }
+
+  /** Returns the spec of the task that cleans up after this one. It is due at once. */
+  public TaskSpec forCleanup() {
+    return new TaskSpec(
+        requirement,
+        priority,
+        attempts,
+        0,
+        Long.MAX_VALUE,
+        Predecessors.NONE,
+        limit,
+        Optional.empty());
+  }
 
   /**
    * Returns the binary form. The task's trace is appended to the spec and marked in the spec's
@@ -49,14 +87,18 @@ public record TaskSpec(
         (after.isEmpty() ? 0 : PREDECESSORS)
             | (limit.isPresent() ? LIMIT : 0)
             | (group.isPresent() ? GROUP : 0)
+            | (attempts.hasTimes() ? TIMES : 0)
             | (trace.isPresent() ? TRACE : 0)
             | (tracestate.isPresent() ? TRACE_STATE : 0));
-    out.u8(priority).u8(retries).i64(notBefore).i64(deadline).bytes(requirement);
+    out.u8(priority).u8(retries()).i64(notBefore).i64(deadline).bytes(requirement);
     if (!after.isEmpty()) {
       after.writeTo(out);
     }
     limit.ifPresent(it -> it.writeTo(out));
     group.ifPresent(out::text);
+    if (attempts.hasTimes()) {
+      out.append(attempts.timesToBytes());
+    }
     trace.ifPresent(it -> out.text(it.traceparent()).i64(it.submittedAtMillis()));
     tracestate.ifPresent(out::text);
     return out.done();
@@ -119,6 +161,8 @@ public record TaskSpec(
     Optional<Limit> limit =
         (flags & LIMIT) == 0 ? Optional.empty() : Optional.of(Limit.readFrom(in));
     Optional<String> group = (flags & GROUP) == 0 ? Optional.empty() : Optional.of(in.text());
-    return new TaskSpec(requirement, priority, retries, notBefore, deadline, after, limit, group);
+    Attempts attempts =
+        (flags & TIMES) == 0 ? Attempts.of(retries) : Attempts.readTimes(retries, in);
+    return new TaskSpec(requirement, priority, attempts, notBefore, deadline, after, limit, group);
   }
 }

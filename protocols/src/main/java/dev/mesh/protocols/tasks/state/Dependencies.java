@@ -20,9 +20,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The tasks that wait for other tasks: for their {@link Predecessors}, or for a child that their
- * handler has started. The dependent task watches the other one by a {@link Letter}, whether or not
- * that task is in this ledger, and keeps what it is told in its own {@link Waits}.
+ * The tasks that wait for other tasks: for their {@link Predecessors}, or for a child that a
+ * handler of data format 4 has started. The dependent task watches the other one by a {@link
+ * Letter}, whether or not that task is in this ledger, and keeps what it is told in its own {@link
+ * Waits}.
  *
  * <p>A failed task goes on watching, because it and its predecessor may be retried. An entry does a
  * bounded amount of this work, and later entries go on with it.
@@ -33,6 +34,9 @@ final class Dependencies {
 
   /** How many further watchers are told, and how many imported tasks linked, in each entry. */
   private static final int LOT = 1_000;
+
+  /** A watcher counts once more for each so many bytes of the result that it gets. */
+  private static final int RESULT_BYTES_PER_WATCHER = 4 * 1024;
 
   /**
    * An end that not all watchers have been told of.
@@ -107,21 +111,24 @@ final class Dependencies {
       send(letter.task(), new Letter.Unwatch(letter.task(), letter.dependent()));
     }
     found.ifPresent(
-        task ->
-            state.replace(
-                task, willDo ? released(task, letter.task()) : doomed(task, letter.task())));
+        task -> state.replace(task, willDo ? released(task, letter) : doomed(task, letter.task())));
   }
 
-  private TaskRow released(TaskRow task, String other) {
+  private TaskRow released(TaskRow task, Letter.Ended letter) {
+    String other = letter.task();
     List<String> left = task.waits().tasks().stream().filter(id -> !id.equals(other)).toList();
     Optional<String> failed = task.waits().failed().filter(id -> !id.equals(other));
-    TaskRow informed = task.record().isOpen() ? Outcomes.copyTo(task, other, state) : task;
-    return informed.with(new Waits(left, failed, entry.steady()));
+    TaskRow informed =
+        task.record().award().isPresent()
+            ? state.workflows.adoptAwaited(task, other)
+            : Outcomes.withPredecessor(task, letter, state);
+    return informed.with(new Waits(left, failed, entry.steady(), task.waits().unfit()));
   }
 
   private static TaskRow doomed(TaskRow task, String other) {
     Waits waits = task.waits();
-    return task.with(new Waits(waits.tasks(), waits.failed().or(() -> Optional.of(other)), 0));
+    return task.with(
+        new Waits(waits.tasks(), waits.failed().or(() -> Optional.of(other)), 0, waits.unfit()));
   }
 
   // ---- the watched task
@@ -139,8 +146,19 @@ final class Dependencies {
     }
     if (task.filter(it -> it.record().isOpen()).isEmpty()) {
       boolean completed = task.isEmpty() && state.ended.hasCompleted(letter.task());
-      send(letter.dependent(), new Letter.Ended(letter.task(), letter.dependent(), completed));
+      Optional<Bytes> result = completed ? resultOf(letter.task()) : Optional.empty();
+      send(
+          letter.dependent(),
+          new Letter.Ended(letter.task(), letter.dependent(), completed, result));
     }
+  }
+
+  private Optional<Bytes> resultOf(String id) {
+    return state.ended.find(id).flatMap(TaskRecord::end).flatMap(Dependencies::resultOf);
+  }
+
+  private static Optional<Bytes> resultOf(TaskRecord.End end) {
+    return Optional.of(end.output()).filter(any -> end.status() == Status.COMPLETED);
   }
 
   void receive(Letter.Unwatch letter) {
@@ -152,9 +170,9 @@ final class Dependencies {
   }
 
   /** Begins to tell the watchers of a task that it has ended. */
-  void ended(TaskRow task, Status how) {
+  void ended(TaskRow task, TaskRecord.End end) {
     if (task.isWatched()) {
-      tell(task.id(), new News(how, ""), FIRST_LOT);
+      tell(task.id(), new News(end.status(), ""), resultOf(end), FIRST_LOT);
     }
   }
 
@@ -163,18 +181,18 @@ final class Dependencies {
     News untold = news.isEmpty() ? null : news.get(id);
     if (untold != null) {
       // A failure is outdated now. Any other end belongs to an earlier task, and must be told.
-      tell(id, untold, untold.end() == Status.FAILED ? 0 : Integer.MAX_VALUE);
+      tell(id, untold, Optional.empty(), untold.end() == Status.FAILED ? 0 : Integer.MAX_VALUE);
     }
   }
 
   /** Tells the next watchers of an end, and returns their number. A limit of 0 drops the news. */
-  private int tell(String id, News end, int limit) {
+  private int tell(String id, News end, Optional<Bytes> result, int limit) {
     Key all = watchers(id);
     String last = end.lastTold();
     List<Row> next = rows.first(all.endingIn(last).next(), all.end(), limit);
     for (Row watcher : next) {
       last = watcher.key().endingAfter(all, 0);
-      send(last, new Letter.Ended(id, last, end.end() == Status.COMPLETED));
+      send(last, new Letter.Ended(id, last, end.end() == Status.COMPLETED, result));
       if (end.end() != Status.FAILED) {
         rows.delete(watcher.key());
       }
@@ -202,7 +220,10 @@ final class Dependencies {
   /** Does a part of the work that earlier entries have left. */
   void goOn() {
     for (int left = LOT; left > 0 && !news.isEmpty(); ) {
-      left -= 1 + tell(news.firstKey(), news.get(news.firstKey()), left);
+      String id = news.firstKey();
+      Optional<Bytes> result = resultOf(id);
+      int weight = 1 + result.map(Bytes::length).orElse(0) / RESULT_BYTES_PER_WATCHER;
+      left -= 1 + weight * tell(id, news.get(id), result, Math.max(1, left / weight));
     }
     if (firstUnlinked.isPresent()) {
       List<Row> next = rows.first(firstUnlinked.get(), Table.UNLINKED.key().end(), LOT);
@@ -258,7 +279,7 @@ final class Dependencies {
     for (String other : state.tasks.findBrief(id).map(it -> it.waits().tasks()).orElse(List.of())) {
       boolean isLongGone = isOld && entry.ledger.keeps(other) && !state.isKnown(other);
       if (isLongGone) {
-        send(id, new Letter.Ended(other, id, true));
+        send(id, new Letter.Ended(other, id, true, Optional.empty()));
       } else {
         send(other, new Letter.Watch(other, id));
       }

@@ -3,12 +3,13 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ended.PageSummary;
 import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Stamp;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -34,7 +35,8 @@ import java.util.function.UnaryOperator;
  *   <tr><th>from</th><th>change</th><th>to</th></tr>
  *   <tr><td>unknown</td><td>{@link #submit}</td><td>waiting, or held at once</td></tr>
  *   <tr><td>waiting</td><td>{@link #award}</td><td>held</td></tr>
- *   <tr><td>held</td><td>{@link #retry}, {@link #giveBack}, {@link #suspend}</td><td>waiting</td></tr>
+ *   <tr><td>held</td><td>{@link #retry}, {@link #giveBack}, {@link #passOn}, {@link #suspend},
+ *       {@link #continueAsNew}</td><td>waiting</td></tr>
  *   <tr><td>waiting, held</td><td>{@link #end}</td><td>failed, or ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
  *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
@@ -56,10 +58,12 @@ final class LedgerRules implements Changes {
 
   private final LedgerState state;
   private final CurrentEntry entry;
+  private final Signals signals;
 
   LedgerRules(LedgerState state) {
     this.state = state;
     this.entry = state.entry;
+    this.signals = new Signals(state);
   }
 
   @Override
@@ -98,28 +102,11 @@ final class LedgerRules implements Changes {
   }
 
   private Verdict add(String id, TaskContent content, Optional<WorkerId> winner) {
-    TaskRecord taken =
-        new TaskRecord(
-            id,
-            content,
-            state.order,
-            entry.wall(),
-            Optional.empty(),
-            Tries.NONE,
-            Steps.NONE,
-            Optional.empty());
-    TaskRow task = TaskRow.of(taken, entry.steady());
-    List<String> predecessors = task.spec().after().tasks();
-    for (String other : predecessors) {
-      if (entry.ledger.keeps(other) && !state.isKnown(other)) {
-        return Verdict.NO_PREDECESSOR;
-      }
+    TaskRow task = state.newTask(id, content);
+    if (state.unknownPredecessor(task).isPresent()) {
+      return Verdict.NO_PREDECESSOR;
     }
-    state.order++;
-    state.dependencies.opened(id);
-    task = winner.isPresent() ? awarded(task, winner.get()) : task;
-    state.add(state.dependencies.await(task, predecessors));
-    state.groups.update(task, 0, group -> group.plusOpen(1));
+    state.accept(winner.isPresent() ? awarded(task, winner.get()) : task);
     return Verdict.DONE;
   }
 
@@ -140,7 +127,8 @@ final class LedgerRules implements Changes {
     } else if (entry.isStamped && !state.limits.mayAward(task)) {
       return Verdict.TOO_MANY;
     }
-    state.replace(task, awarded(task, winner));
+    TaskRow woken = entry.isStamped ? task.with(task.record().steps().woken(entry.stamp)) : task;
+    state.replace(task, awarded(woken, winner));
     if (winner.isOutside()) {
       started(id, state.token, entry.wall()); // a claimed task starts at once
     }
@@ -162,7 +150,8 @@ final class LedgerRules implements Changes {
     }
     Status how = end.status();
     int page = state.ended.number();
-    TaskRecord record = task.record().ended(end);
+    TaskRecord record =
+        entry.isStamped ? state.workflows.ended(task, end) : task.record().ended(end);
     // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
     record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
     TaskRow ended = task.moved(record, entry.steady(), page);
@@ -175,7 +164,7 @@ final class LedgerRules implements Changes {
     state.groups.update(
         task, how == Status.FAILED ? 1 : 0, it -> it.plusOpen(-1).plusEnded(how, 1).endingOn(page));
     state.ended.add(record, task.kind(), entry.steady());
-    state.dependencies.ended(task, how);
+    state.dependencies.ended(task, end);
     countEnd(task, how, token != 0);
     return Verdict.DONE;
   }
@@ -229,6 +218,32 @@ final class LedgerRules implements Changes {
   }
 
   @Override
+  public Verdict record(String id, long token, List<StepCommand> commands) {
+    Optional<TaskRow> task = accepting(id, token);
+    if (task.isEmpty()) {
+      state.workflows.reportedLate(id, token);
+    }
+    return change(task, it -> state.workflows.carryOut(it.fit(), commands));
+  }
+
+  @Override
+  public Verdict continueAsNew(String id, long token, Continuation next) {
+    return change(accepting(id, token), task -> state.workflows.continued(task.fit(), next));
+  }
+
+  @Override
+  public Verdict passOn(String id, long token, String why) {
+    return change(
+        accepting(id, token),
+        task -> waiting(task, Award.State.SUSPENDED, 0, 0, why).unfit(entry.steady()));
+  }
+
+  @Override
+  public Verdict offerAgain(String id) {
+    return change(open(id), task -> task.with(task.waits().with(task.waits().unfit().nextRound())));
+  }
+
+  @Override
   public Verdict suspend(String id, long token, Wait wait, long until) {
     return change(
         accepting(id, token),
@@ -249,22 +264,12 @@ final class LedgerRules implements Changes {
 
   @Override
   public Verdict signal(String id, Step signal) {
-    TaskRow task = open(id).orElse(null);
-    if (task == null) {
-      return Verdict.STALE;
-    }
-    Steps steps = task.record().steps();
-    Optional<Step> known = steps.find(signal.name());
-    if (known.isPresent()) {
-      return known.get().result().equals(signal.result()) ? Verdict.EXISTS : Verdict.CONFLICT;
-    } else if (!steps.hasRoomFor(
-        signal, entry.isStamped ? Steps.MAX_SIGNAL_BYTES : Steps.MAX_BYTES)) {
-      return Verdict.TOO_MANY; // an entry of data format 4 keeps the verdict that it had
-    }
-    boolean isAwaited = steps.awaits().filter(it -> it.step().equals(signal.name())).isPresent();
-    TaskRow next = task.with(task.record().stepped(signal));
-    state.replace(task, isAwaited ? next.with(next.waits().overAt(entry.steady())) : next);
-    return Verdict.DONE;
+    return open(id).map(task -> signals.first(task, signal)).orElse(Verdict.STALE);
+  }
+
+  @Override
+  public Verdict queueSignal(String id, Step signal, String signalId) {
+    return open(id).map(task -> signals.queue(task, signal, signalId)).orElse(Verdict.STALE);
   }
 
   @Override
@@ -281,7 +286,7 @@ final class LedgerRules implements Changes {
       return Verdict.STALE;
     }
     TaskRecord again = record.orElse(source.get().record()).reopened(state.order++, entry.wall());
-    TaskRow task = source.get().moved(again, entry.steady(), 0);
+    TaskRow task = source.get().moved(again, entry.steady(), 0).fit();
     task = state.dependencies.await(task, task.waits().tasks());
     state.dependencies.opened(id);
     if (failed.isPresent()) {
@@ -294,6 +299,7 @@ final class LedgerRules implements Changes {
         task,
         failed.isPresent() ? -1 : 0,
         it -> it.plusOpen(1).plusEnded(Status.FAILED, it.equals(TaskGroup.EMPTY) ? 0 : -1));
+    state.workflows.reopened(task);
     return Verdict.DONE;
   }
 

@@ -8,6 +8,8 @@ import dev.mesh.protocols.tasks.ledger.Changes;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
@@ -31,6 +33,7 @@ import java.util.function.Consumer;
  *   <li>the states of a task, and what each change does: {@link LedgerRules};
  *   <li>when a waiting task is due: {@link TaskRow#turn};
  *   <li>waiting for other tasks: {@link Dependencies}; for permits: {@link Limits};
+ *   <li>children, cancels and continuing as new: {@link Workflows}; signals: {@link Signals};
  *   <li>what is in the heap: {@link TaskTable};
  *   <li>lists: {@link TaskLists};
  *   <li>what always holds: {@link Invariants}.
@@ -59,6 +62,7 @@ public final class LedgerState {
   final Mail mail;
   final Limits limits;
   final Dependencies dependencies;
+  final Workflows workflows;
   private final LedgerRules rules;
 
   /** The number of tasks that the ledger has accepted. */
@@ -80,6 +84,7 @@ public final class LedgerState {
     mail = new Mail(rows, entry);
     limits = new Limits(rows, entry, lines, mail);
     dependencies = new Dependencies(this);
+    workflows = new Workflows(this);
     rules = new LedgerRules(this);
   }
 
@@ -91,6 +96,39 @@ public final class LedgerState {
   }
 
   // ---- changing a task
+
+  /** Returns the row of a task that is submitted now. */
+  TaskRow newTask(String id, TaskContent content) {
+    return TaskRow.of(
+        new TaskRecord(
+            id,
+            content,
+            order,
+            entry.wall(),
+            Optional.empty(),
+            TaskRecord.Tries.NONE,
+            Steps.NONE,
+            Optional.empty()),
+        entry.steady());
+  }
+
+  /** Returns a predecessor of a task that this ledger would keep, and does not know. */
+  Optional<String> unknownPredecessor(TaskRow task) {
+    for (String other : task.spec().after().tasks()) {
+      if (entry.ledger.keeps(other) && !isKnown(other)) {
+        return Optional.of(other);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Adds a {@link #newTask}. */
+  void accept(TaskRow task) {
+    order++;
+    dependencies.opened(task.id());
+    add(dependencies.await(task, task.spec().after().tasks()));
+    groups.update(task, 0, group -> group.plusOpen(1));
+  }
 
   void add(TaskRow task) {
     tasks.add(completed(Optional.empty(), task));
@@ -143,6 +181,11 @@ public final class LedgerState {
   /** Returns an open or a failed task, perhaps without its payload and its steps. */
   public Optional<TaskRow> findBrief(String id) {
     return tasks.findBrief(id);
+  }
+
+  /** Returns any task that is kept, perhaps without its payload and its steps. */
+  Optional<TaskRecord> findRecord(String id) {
+    return tasks.findBrief(id).map(TaskRow::record).or(() -> ended.find(id));
   }
 
   public Optional<TaskRecord> openTask(String id) {

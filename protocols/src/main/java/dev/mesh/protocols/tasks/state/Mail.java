@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.SortedMap;
@@ -61,13 +62,20 @@ public final class Mail {
         : others.keySet().stream().filter(it -> with(it).sent > with(it).confirmed).toList();
   }
 
-  /** Returns the first unconfirmed letters with numbers above {@code after}. */
-  public Letter.Batch unconfirmed(int ledger, long after, int limit) {
+  /** Returns the first unconfirmed letters with numbers above {@code after}, at least one. */
+  public Letter.Batch unconfirmed(int ledger, long after, int maxBytes) {
     long first = Math.max(after, with(ledger).confirmed) + 1;
-    List<Letter> letters =
-        rows.first(keyOf(ledger, first), keyOf(ledger, with(ledger).sent + 1), limit).stream()
-            .map(row -> Letter.readFrom(new BinaryReader(row.value())))
-            .toList();
+    List<Letter> letters = new ArrayList<>();
+    int bytes = 0;
+    for (long number = first; number <= with(ledger).sent; number++) {
+      Letter next =
+          Letter.readFrom(new BinaryReader(rows.get(keyOf(ledger, number)).orElseThrow()));
+      bytes += next.bytes();
+      if (bytes > maxBytes && !letters.isEmpty()) {
+        break;
+      }
+      letters.add(next);
+    }
     return new Letter.Batch(entry.ledger.number(), first, letters);
   }
 

@@ -1,18 +1,19 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Locale;
-import java.util.Optional;
 
 /**
- * Gives a task its own copy of an outcome that its handler needs, as a finished step. The handler
- * then does not depend on how long the other task is kept.
+ * Gives a task its own copy of another task's outcome, as an entry of its history. The handler then
+ * does not depend on how long the other task is kept.
  */
 public final class Outcomes {
   /** The kind of the tasks that report the end of their predecessor to a URL. */
@@ -29,37 +30,64 @@ public final class Outcomes {
         "{\"id\":\"%s\",\"kind\":\"%s\",\"status\":\"%s\"}".formatted(id, kind, status));
   }
 
-  static TaskRow copyTo(TaskRow task, String other, LedgerState state) {
-    Steps steps = task.record().steps();
-    Optional<Step> copy = Optional.empty();
-    if (task.record().award().isPresent() && steps.awaits().isPresent()) {
-      copy = state.ended.find(other).flatMap(child -> result(child, steps.awaits().get()));
-    } else if (task.kind().equals(NOTIFY_KIND) && task.id().equals(other + ":" + NOTIFY_KIND)) {
-      copy =
-          state
-              .tasks
-              .findBrief(other)
-              .map(TaskRow::record)
-              .or(() -> state.ended.find(other))
-              .filter(it -> !it.isOpen())
-              .map(Outcomes::report);
+  /** Returns a task with the outcome of one of its predecessors. */
+  static TaskRow withPredecessor(TaskRow task, Letter.Ended letter, LedgerState state) {
+    String other = letter.task();
+    if (task.kind().equals(NOTIFY_KIND) && task.id().equals(other + ":" + NOTIFY_KIND)) {
+      return state
+          .findRecord(other)
+          .filter(it -> !it.isOpen())
+          .map(it -> task.with(task.record().stepped(report(it))))
+          .orElse(task);
     }
-    return copy.filter(steps::hasRoomFor)
-        .map(it -> task.with(task.record().stepped(it)))
-        .orElse(task);
+    String name = StepNames.AFTER + other;
+    long now = state.entry.wall();
+    Steps steps = task.record().steps();
+    String why =
+        letter.completed() ? "was no longer kept (mesh.tasks.retention)" : "did not complete";
+    return task.with(
+        letter.result().isPresent()
+            ? withResult(steps, other, new Step(name, now, letter.result().get()))
+            : steps.plus(failure(name, now, "task '%s' %s".formatted(other, why))));
   }
 
-  private static Optional<Step> result(TaskRecord child, Wait wait) {
-    String peer = child.award().map(it -> it.worker().peer().value()).orElse("");
-    return child
-        .end()
-        .filter(end -> end.status() == Status.COMPLETED)
-        .map(end -> new Step(wait.step(), end.at(), end.output(), peer));
+  /** Returns a history with the end of a child as the entry {@code name}. */
+  static Steps withEnd(Steps steps, String name, TaskRecord child) {
+    End end = child.end().orElseThrow();
+    if (end.status() == Status.COMPLETED) {
+      String peer = child.award().map(it -> it.worker().peer().value()).orElse("");
+      return withResult(steps, child.id(), new Step(name, end.at(), end.output(), peer));
+    }
+    String error = "task '%s' has ended as %s".formatted(child.id(), status(end));
+    if (end.status() == Status.FAILED) {
+      String detail = child.brief().end().orElseThrow().output().asUtf8();
+      error += " (%s); retry that task first".formatted(detail);
+    }
+    return steps.plus(failure(name, end.at(), error));
+  }
+
+  private static Steps withResult(Steps steps, String task, Step result) {
+    if (result.result().isEmpty() || steps.hasRoom(Author.LEDGER, 0, result.bytes())) {
+      return steps.with(result);
+    }
+    String error =
+        "task '%s' has completed, but its result of %d bytes does not fit: a task can keep %d bytes of other tasks' results; store large results elsewhere and return their names"
+            .formatted(task, result.result().length(), Steps.MAX_BYTES);
+    return steps.plus(failure(result.name(), result.at(), error));
+  }
+
+  /** Returns the entry that says why there is no entry {@code name}. */
+  static Step failure(String name, long at, String error) {
+    return new Step(StepNames.ENDED + name, at, Bytes.utf8(error));
   }
 
   private static Step report(TaskRecord ended) {
     End end = ended.end().orElseThrow();
-    String status = end.status().name().toLowerCase(Locale.ROOT);
-    return new Step(REPORT_STEP, end.at(), report(ended.id(), ended.content().readKind(), status));
+    return new Step(
+        REPORT_STEP, end.at(), report(ended.id(), ended.content().readKind(), status(end)));
+  }
+
+  private static String status(End end) {
+    return end.status().name().toLowerCase(Locale.ROOT);
   }
 }

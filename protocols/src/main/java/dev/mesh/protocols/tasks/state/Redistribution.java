@@ -116,6 +116,7 @@ public final class Redistribution {
     record = record.isHeld() ? record.waiting(Award.State.RETURNED, record.tries()) : record;
     TaskRow task = TaskRow.of(record, old.since() + offset);
     task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
+    task = task.with(new TaskRow.Ties(false, old.ties().isContinued(), old.ties().owner()));
     if (!task.waits().tasks().isEmpty()) {
       state.dependencies.linkLater(task, false);
     }

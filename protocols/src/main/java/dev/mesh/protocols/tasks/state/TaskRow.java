@@ -1,17 +1,22 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * An open or a failed task, with what only its ledger knows about it. Times are by the steady
@@ -19,7 +24,6 @@ import java.util.Optional;
  *
  * @param since when the task was submitted or, if it has failed, when it failed
  * @param page the page of ended tasks that has the id of a failed task; 0 for an open task
- * @param isWatched whether other tasks wait, or have waited, for this one
  */
 public record TaskRow(
     TaskRecord record,
@@ -28,7 +32,7 @@ public record TaskRow(
     long since,
     int page,
     Waits waits,
-    boolean isWatched,
+    Ties ties,
     Permit permit) {
   /** How long a task keeps the permit of another ledger without getting a worker. */
   static final long UNUSED_PERMIT_MILLIS = 5_000;
@@ -39,18 +43,65 @@ public record TaskRow(
    *
    * @param failed a predecessor that has ended without completing
    * @param overAt when the latest wait for a task or a signal was over; 0 if there was none
+   * @param unfit the workers that must not get the task for now
    */
-  public record Waits(List<String> tasks, Optional<String> failed, long overAt) {
-    static final Waits NONE = new Waits(List.of(), Optional.empty(), 0);
+  public record Waits(List<String> tasks, Optional<String> failed, long overAt, Unfit unfit) {
+    static final Waits NONE = new Waits(List.of(), Optional.empty(), 0, Unfit.NONE);
 
     Waits forTasks(List<String> others) {
-      return new Waits(others, Optional.empty(), overAt);
+      return new Waits(others, Optional.empty(), overAt, unfit);
     }
 
     Waits overAt(long time) {
-      return new Waits(tasks, failed, time);
+      return new Waits(tasks, failed, time, unfit);
+    }
+
+    Waits with(Unfit next) {
+      return new Waits(tasks, failed, overAt, next);
     }
   }
+
+  /**
+   * The workers whose code could not run a task, during a rolling deploy.
+   *
+   * @param until when these workers may try again
+   * @param rounds how often all workers were allowed to try again
+   */
+  public record Unfit(List<String> workers, long until, int rounds) {
+    public static final int MAX_WORKERS = 200;
+
+    /** How long a round takes. */
+    public static final long MILLIS = 10_000;
+
+    static final Unfit NONE = new Unfit(List.of(), 0, 0);
+
+    Unfit plus(String worker, long now) {
+      List<String> all = Stream.concat(workers.stream(), Stream.of(worker)).sorted().toList();
+      return new Unfit(all, now + MILLIS, rounds);
+    }
+
+    Unfit nextRound() {
+      return new Unfit(List.of(), 0, rounds + 1);
+    }
+  }
+
+  /**
+   * How a task belongs to others.
+   *
+   * @param isWatched whether other tasks wait, or have waited, for this one
+   * @param isContinued whether the task has started afresh under its id
+   */
+  public record Ties(boolean isWatched, boolean isContinued, Optional<Owner> owner) {
+    static final Ties NONE = new Ties(false, false, Optional.empty());
+  }
+
+  /**
+   * The task whose handler has started a child.
+   *
+   * @param step the entry of the parent's history that gets the child's result
+   * @param hasCancelled whether the parent was stopped, so that the leader must cancel the child
+   */
+  public record Owner(String parent, String step, boolean hasCancelled) {}
 
   /**
    * A task's permit for its {@link Limit}.
@@ -65,7 +116,7 @@ public record TaskRow(
   static TaskRow of(TaskRecord record, long since) {
     TaskSpec spec = record.content().readSpec();
     String kind = Requirement.kindOf(spec.requirement());
-    return new TaskRow(record, spec, kind, since, 0, Waits.NONE, false, Permit.NONE);
+    return new TaskRow(record, spec, kind, since, 0, Waits.NONE, Ties.NONE, Permit.NONE);
   }
 
   public String id() {
@@ -73,31 +124,81 @@ public record TaskRow(
   }
 
   TaskRow with(TaskRecord next) {
-    return new TaskRow(next, spec, kind, since, page, waits, isWatched, permit);
+    return new TaskRow(next, spec, kind, since, page, waits, ties, permit);
   }
 
   TaskRow with(Waits next) {
-    return new TaskRow(record, spec, kind, since, page, next, isWatched, permit);
+    return new TaskRow(record, spec, kind, since, page, next, ties, permit);
   }
 
   TaskRow with(Permit next) {
-    return new TaskRow(record, spec, kind, since, page, waits, isWatched, next);
+    return new TaskRow(record, spec, kind, since, page, waits, ties, next);
+  }
+
+  TaskRow with(Ties next) {
+    return new TaskRow(record, spec, kind, since, page, waits, next, permit);
+  }
+
+  TaskRow with(Steps history) {
+    return with(record.withData(record.content().payload(), history));
+  }
+
+  /** Returns the task with news in its history, behind the timers that have ended before. */
+  TaskRow informed(UnaryOperator<Steps> news, Stamp now) {
+    TaskRow next = with(news.apply(record.steps().withDueTimers(now)));
+    boolean wakes = sleepsUntil() != 0 && next.sleepsUntil() == 0;
+    return wakes ? next.with(waits.overAt(Math.min(now.steady(), sleepsUntil()))) : next;
+  }
+
+  /** Returns the task after its worker has found that it cannot run it. */
+  TaskRow unfit(long now) {
+    String worker = record.award().orElseThrow().worker().peer().value();
+    return with(waits.with(waits.unfit().plus(worker, now)));
+  }
+
+  /** Returns the task after its worker has got on with it. */
+  TaskRow fit() {
+    return with(waits.with(Unfit.NONE));
+  }
+
+  boolean isWatched() {
+    return ties.isWatched();
   }
 
   TaskRow watched() {
-    return new TaskRow(record, spec, kind, since, page, waits, true, permit);
+    return with(new Ties(true, ties.isContinued(), ties.owner()));
+  }
+
+  TaskRow continued() {
+    return with(new Ties(ties.isWatched(), true, ties.owner()));
+  }
+
+  TaskRow ownedBy(Owner owner) {
+    return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner)));
+  }
+
+  /** Returns whether the task is a child that must be cancelled with its parent. */
+  public boolean isAbandoned() {
+    return ties.owner().isPresent() && ties.owner().get().hasCancelled();
+  }
+
+  /** Returns the binary form of the {@link Requirement} for the next worker. */
+  public Bytes requirement() {
+    List<String> unfit = waits.unfit().workers();
+    return unfit.isEmpty()
+        ? spec.requirement()
+        : Requirement.fromBytes(spec.requirement()).avoiding(unfit).toBytes();
   }
 
   /** Returns the row of a task that has ended, or is open again. */
   TaskRow moved(TaskRecord next, long now, int nextPage) {
-    return new TaskRow(next, spec, kind, now, nextPage, waits, isWatched, permit);
+    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit);
   }
 
   /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
   TaskRow copy() {
     TaskRecord copy = record.copy();
-    return new TaskRow(
-        copy, copy.content().readSpec(), kind, since, page, waits, isWatched, permit);
+    return new TaskRow(copy, copy.content().readSpec(), kind, since, page, waits, ties, permit);
   }
 
   Table table() {
@@ -116,7 +217,7 @@ public record TaskRow(
 
   /** Returns whether the task waits for another task, for a signal or for the end of a sleep. */
   public boolean isBlocked(long now) {
-    return !waits.tasks().isEmpty() || sleepsUntil() > now;
+    return !waits.tasks().isEmpty() || sleepsUntil() > now || isAbandoned();
   }
 
   /** Returns whether a worker has the task under a rate limit, and its start is not recorded. */
@@ -126,7 +227,7 @@ public record TaskRow(
 
   /** Returns the place at which the task waits for a worker; empty if it waits for an event. */
   public Optional<Place> turn() {
-    if (table() != Table.WAITING || !waits.tasks().isEmpty() || sleepsUntil() == Long.MAX_VALUE) {
+    if (table() != Table.WAITING || isBlocked(Long.MAX_VALUE - 1)) {
       return Optional.empty();
     }
     long due = Math.max(since, Math.max(waits.overAt(), record.tries().notBefore()));
@@ -137,7 +238,7 @@ public record TaskRow(
     Line line =
         new Line(
             Line.Purpose.WORKER,
-            spec.requirement(),
+            requirement(),
             spec.priority(),
             byHash ? HashPlacement.shardOf(id()) : 0,
             startsLater ? Line.Timing.WALL : bySteadyClock);
@@ -146,7 +247,8 @@ public record TaskRow(
 
   /** Returns the task's places in the lines. {@link Limits} adds those that need a permit. */
   List<Place> places() {
-    if (!record.isOpen() || (record.isHeld() && spec.deadline() == Long.MAX_VALUE)) {
+    if (!record.isOpen()
+        || (record.isHeld() && spec.deadline() == Long.MAX_VALUE && !isAbandoned())) {
       return List.of();
     }
     List<Place> places = new ArrayList<>(2);
@@ -156,8 +258,10 @@ public record TaskRow(
     if (spec.deadline() != Long.MAX_VALUE) {
       places.add(place(Line.DEADLINES, Math.max(0, spec.deadline())));
     }
-    if (waits.failed().isPresent()) {
+    if (waits.failed().isPresent() || isAbandoned()) {
       places.add(place(Line.CHORES, 0));
+    } else if (!waits.unfit().workers().isEmpty() && !record.isHeld() && !permit.isHeld()) {
+      places.add(place(Line.CHORES, waits.unfit().until()));
     } else if (permit.isHeld() && !record.isHeld()) {
       places.add(place(Line.CHORES, permit.at() + UNUSED_PERMIT_MILLIS));
     }

@@ -6,7 +6,10 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.TaskRow.Owner;
 import dev.mesh.protocols.tasks.state.TaskRow.Permit;
+import dev.mesh.protocols.tasks.state.TaskRow.Ties;
+import dev.mesh.protocols.tasks.state.TaskRow.Unfit;
 import dev.mesh.protocols.tasks.state.TaskRow.Waits;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +39,14 @@ final class TaskRowCodec {
     BinaryWriter out = new BinaryWriter(head.bytes()).bytes(head::writeTo);
     out.i64(row.since()).i32(row.page());
     out.texts(row.waits().tasks()).optionalText(row.waits().failed()).i64(row.waits().overAt());
-    out.flag(row.isWatched());
+    Unfit unfit = row.waits().unfit();
+    out.optional(
+        Optional.of(unfit).filter(it -> !it.equals(Unfit.NONE)),
+        (it, to) -> to.texts(it.workers()).i64(it.until()).i32(it.rounds()));
+    out.flag(row.isWatched()).flag(row.ties().isContinued());
+    out.optional(
+        row.ties().owner(),
+        (it, to) -> to.text(it.parent()).text(it.step()).flag(it.hasCancelled()));
     out.i64(row.permit().ticket()).flag(row.permit().isHeld()).i64(row.permit().at());
     return out.flag(hasDataRow).flag(steps.unfinishedWait().isPresent()).done();
   }
@@ -58,10 +68,20 @@ final class TaskRowCodec {
     long since = in.i64();
     int page = in.i32();
     TaskRow row = TaskRow.of(head, since).moved(head, since, page);
-    row = row.with(new Waits(List.copyOf(in.texts()), in.optionalText(), in.i64()));
-    row = in.flag() ? row.watched() : row;
+    row = row.with(new Waits(List.copyOf(in.texts()), in.optionalText(), in.i64(), readUnfit(in)));
+    row =
+        row.with(
+            new Ties(
+                in.flag(),
+                in.flag(),
+                in.optional(it -> new Owner(it.text(), it.text(), it.flag()))));
     row = row.with(new Permit(in.i64(), in.flag(), in.i64()));
     return in.flag() ? row.with(withData(head, in.flag(), data.get())) : row;
+  }
+
+  private static Unfit readUnfit(BinaryReader in) {
+    return in.optional(it -> new Unfit(List.copyOf(it.texts()), it.i64(), it.i32()))
+        .orElse(Unfit.NONE);
   }
 
   private static TaskRecord withData(TaskRecord head, boolean stillWaits, Optional<Bytes> data) {

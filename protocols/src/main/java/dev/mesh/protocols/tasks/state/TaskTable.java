@@ -26,8 +26,6 @@ import java.util.stream.Stream;
 final class TaskTable {
   private static final Key SIZES = Table.COUNTERS.key().plus("tasks");
 
-  private static final int NO_DATA_ROW = -1;
-
   /** A task in the heap. */
   private static final class Slot {
     TaskRow row;
@@ -35,8 +33,8 @@ final class TaskTable {
     /** Whether the rows have the task as it is now. */
     boolean isStored;
 
-    /** The number of steps in the task's second row. Steps are only ever added. */
-    int storedSteps = NO_DATA_ROW;
+    /** The record from which the task's second row was written, if there is such a row. */
+    Optional<TaskRecord> data = Optional.empty();
 
     Slot(TaskRow row) {
       this.row = row;
@@ -44,8 +42,16 @@ final class TaskTable {
 
     void markStored() {
       isStored = true;
+      data = Optional.of(row.record()).filter(TaskRowCodec::hasDataRow);
+    }
+
+    /** Compares by identity: payload and history are immutable, and may be large. */
+    @SuppressWarnings("ReferenceEquality")
+    boolean isDataStored() {
       TaskRecord task = row.record();
-      storedSteps = TaskRowCodec.hasDataRow(task) ? task.steps().finished().size() : NO_DATA_ROW;
+      return data.isPresent()
+          && data.get().steps().finished() == task.steps().finished()
+          && data.get().content().payload() == task.content().payload();
     }
   }
 
@@ -171,7 +177,7 @@ final class TaskTable {
 
   /** Removes a task that {@link #find} has returned. */
   void remove(TaskRow task) {
-    if (takeOut(task).storedSteps != NO_DATA_ROW) {
+    if (takeOut(task).data.isPresent()) {
       rows.delete(dataKey(task.id()));
     }
     inHeap.remove(task.id());
@@ -221,8 +227,9 @@ final class TaskTable {
     TaskRow task = slot.row;
     rows.put(task.table().key().endingIn(task.id()), TaskRowCodec.toBytes(task));
     sizes.merge(task.table(), 1L, Long::sum);
-    int steps = task.record().steps().finished().size();
-    if (TaskRowCodec.hasDataRow(task.record()) && slot.storedSteps != steps) {
+    if (!TaskRowCodec.hasDataRow(task.record())) {
+      slot.data.ifPresent(any -> rows.delete(dataKey(task.id())));
+    } else if (!slot.isDataStored()) {
       rows.put(dataKey(task.id()), TaskRowCodec.dataToBytes(task.record()));
     }
     ListIndex.keysOf(task).forEach(key -> rows.put(key, Bytes.EMPTY));

@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
@@ -202,9 +203,10 @@ final class DeskFixture {
     end(worker, award, outcome, Bytes.utf8(output));
   }
 
-  /** Reports the result of a run or of a step. */
-  void end(WorkerId worker, AwardedTask award, Outcome outcome, Bytes output) {
-    Result result = new Result(award.id(), award.token(), now, outcome, output);
+  /** Reports commands, with the end of the run or with {@link Outcome#STEP}. */
+  void end(
+      WorkerId worker, AwardedTask award, Outcome outcome, Bytes output, StepCommand... commands) {
+    Result result = new Result(award.id(), award.token(), now, outcome, output, List.of(commands));
     report(worker, Optional.empty(), 0, List.of(result), List.of());
   }
 

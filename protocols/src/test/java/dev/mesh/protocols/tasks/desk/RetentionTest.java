@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Optional;
@@ -119,7 +120,8 @@ class RetentionTest {
 
     desk.offer(A, 1);
 
-    assertEquals("42", desk.award(A).steps().find("run:1").orElseThrow().result().asUtf8());
+    assertEquals(
+        "42", Steps.of(desk.award(A).steps()).find("run:1").orElseThrow().result().asUtf8());
   }
 
   @Test
@@ -133,6 +135,6 @@ class RetentionTest {
 
     assertEquals(
         "{\"id\":\"t\",\"kind\":\"work\",\"status\":\"completed\"}",
-        desk.award(A).steps().find("body").orElseThrow().result().asUtf8());
+        Steps.of(desk.award(A).steps()).find("body").orElseThrow().result().asUtf8());
   }
 }

@@ -1,9 +1,12 @@
 package dev.mesh.protocols.tasks.desk;
 
+import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -14,6 +17,8 @@ final class SpecBuilder {
   private List<String> avoided = List.of();
   private int priority;
   private int retries;
+  private long timeout;
+  private Optional<Backoff> backoff = Optional.empty();
   private long notBefore;
   private long deadline = Long.MAX_VALUE;
   private Predecessors after = Predecessors.NONE;
@@ -37,6 +42,16 @@ final class SpecBuilder {
 
   SpecBuilder retries(int count) {
     retries = count;
+    return this;
+  }
+
+  SpecBuilder timeout(long millis) {
+    timeout = millis;
+    return this;
+  }
+
+  SpecBuilder backoff(Duration always) {
+    backoff = Optional.of(new Backoff(always, always));
     return this;
   }
 
@@ -74,6 +89,13 @@ final class SpecBuilder {
     Requirement requirement =
         new Requirement(kind, new TreeSet<>(), Requirement.Way.AUCTION, avoided);
     return new TaskSpec(
-        requirement.toBytes(), priority, retries, notBefore, deadline, after, limit, group);
+        requirement.toBytes(),
+        priority,
+        new Attempts(retries, timeout, backoff),
+        notBefore,
+        deadline,
+        after,
+        limit,
+        group);
   }
 }

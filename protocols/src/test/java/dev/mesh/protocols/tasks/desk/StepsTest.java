@@ -17,15 +17,18 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tasks whose handlers have steps and waits. */
 class StepsTest {
-  private static final Step CHARGED = new Step("charge", 7, Bytes.utf8("paid"));
+  private static final StepCommand CHARGED = new StepCommand.Store("charge", Bytes.utf8("paid"));
   private final DeskFixture desk = new DeskFixture();
 
   private AwardedTask start(String id) {
@@ -35,7 +38,8 @@ class StepsTest {
   }
 
   private void signal(String id, String value) {
-    desk.call(new Call.Signal(desk.nextCall(), id, "approved", Bytes.utf8(value)));
+    desk.call(
+        new Call.Signal(desk.nextCall(), id, "approved", Optional.empty(), Bytes.utf8(value)));
   }
 
   private Reason refusal() {
@@ -50,7 +54,7 @@ class StepsTest {
   @Test
   void theNextPeerGetsTheStepsThatTheLostOneHasFinished() {
     AwardedTask award = start("t");
-    desk.end(A, award, Outcome.STEP, CHARGED.toBytes());
+    desk.end(A, award, Outcome.STEP, Bytes.EMPTY, CHARGED);
     StepId stored = new StepId(new AwardId("t", award.token()), "charge");
     assertEquals(List.of(stored), desk.orders.get(A.peer()).stored());
     desk.offer(B, 1);
@@ -58,14 +62,15 @@ class StepsTest {
     desk.pass(2_000);
     desk.pass(2_000);
     desk.pass(100);
-    assertEquals(List.of(CHARGED), desk.award(B).steps().finished());
+    assertEquals(
+        List.of("paid"), desk.award(B).steps().stream().map(it -> it.result().asUtf8()).toList());
   }
 
   @Test
   void refusesTheStepOfARunThatWasReplaced() {
     AwardedTask award = start("t");
     desk.call(new Call.Cancel(desk.nextCall(), "t"));
-    desk.end(A, award, Outcome.STEP, CHARGED.toBytes());
+    desk.end(A, award, Outcome.STEP, Bytes.EMPTY, CHARGED);
     assertEquals(List.of(), desk.orders.get(A.peer()).stored());
     assertEquals(List.of(new AwardId("t", award.token())), desk.orders.get(A.peer()).revoked());
   }
@@ -91,7 +96,7 @@ class StepsTest {
     desk.end(A, award, Outcome.SUSPENDED, Wait.forSignal("approved").toBytes());
     assertEquals("its handler waits for the signal 'approved'", why("t"));
     signal("t", "yes");
-    Steps steps = desk.award(A).steps();
+    Steps steps = Steps.of(desk.award(A).steps());
     assertEquals("yes", steps.find(Step.signalName("approved")).orElseThrow().result().asUtf8());
   }
 
@@ -119,28 +124,15 @@ class StepsTest {
   void stepsDoNotTakeTheRoomOfSignals() {
     Bytes most = Bytes.wrap(new byte[Steps.MAX_BYTES - 1]);
     Steps full = Steps.NONE.with(new Step("a", 0, most));
-    assertFalse(full.hasRoomFor(CHARGED));
-    assertTrue(full.hasRoomFor(Step.signal("approved", 0, Bytes.EMPTY)));
+    assertFalse(full.hasRoom(StepNames.Author.HANDLER, 1, 1));
+    assertTrue(full.hasRoom(StepNames.Author.SENDER, 1, 1));
   }
 
   @Test
-  void aHandlerCanWaitAgainIfTheAwaitedTaskIsRetried() {
-    desk.offer(A, 2);
-    desk.submit("other");
-    AwardedTask other = desk.award(A);
-    desk.submit("t");
-    Bytes waits = Wait.forTask("run:1", "other").toBytes();
-    desk.end(A, desk.award(A), Outcome.SUSPENDED, waits);
-    desk.end(A, other, Outcome.PERMANENT_FAILURE, "no");
-    AwardedTask woken = desk.award(A);
-    desk.retry("other");
-    AwardedTask retried = desk.award(A);
-
-    desk.end(A, woken, Outcome.SUSPENDED, waits);
-    assertEquals("its handler waits for task 'other' to end", why("t"));
-    desk.end(A, retried, Outcome.SUCCESS, "");
-
-    assertEquals("t", desk.award(A).id());
+  void aSleepOfDataFormat4GetsItsEntryWhenItIsOver() {
+    desk.end(A, start("t"), Outcome.SUSPENDED, Wait.forTime("sleep:1", 100).toBytes());
+    desk.pass(100);
+    assertTrue(Steps.of(desk.award(A).steps()).has("sleep:1"));
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.LedgerCalls;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.WorkerReport;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -111,7 +112,7 @@ sealed interface TaskFrame {
   }
 
   private static int bytes(WorkerReport.Result result) {
-    return result.output().length();
+    return result.bytes();
   }
 
   private static int bytes(Orders.AwardedTask award) {
@@ -125,6 +126,8 @@ sealed interface TaskFrame {
       return bytes(listed.tasks(), Answer.TaskView::bytes);
     } else if (answer instanceof Answer.Ready ready) {
       return (ready.ready().size() + ready.held().size()) * OTHER_BYTES;
+    } else if (answer instanceof Answer.History history) {
+      return history.steps().stream().mapToInt(Steps::bytesOf).sum();
     } else if (answer instanceof Answer.Counted counted) {
       return counted.kinds().size() * 2 * ITEM_BYTES;
     }

@@ -1,13 +1,13 @@
 package dev.mesh.task.actor;
 
 import dev.mesh.clock.MeshClock;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Worker;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.task.service.Executions;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -48,22 +48,21 @@ final class WorkerReporter implements Executions.Listener {
     events.add(() -> worker.started(run, startedAt, MeshClock.monotonicMillis()));
   }
 
-  /** Does not wake the loop: a short run ends before anybody needs the step. */
   @Override
-  public void stepped(AwardId run, Step step) {
-    events.add(() -> worker.stepped(run, step, MeshClock.monotonicMillis()));
+  public void stepped(AwardId run, List<StepCommand> commands) {
+    events.add(() -> worker.stepped(run, commands, MeshClock.monotonicMillis()));
+    flush();
   }
 
-  @Override
-  public void flush() {
+  private void flush() {
     if (!awake.get() && awake.compareAndSet(false, true)) {
       wake.run();
     }
   }
 
   @Override
-  public void ended(AwardId run, Outcome outcome, Bytes output, long nanos) {
-    events.add(() -> worker.ended(run, outcome, output, nanos, MeshClock.monotonicMillis()));
+  public void ended(Result result, long nanos) {
+    events.add(() -> worker.ended(result, nanos, MeshClock.monotonicMillis()));
     flush();
   }
 

@@ -10,6 +10,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.builtin.Verification.Look;
 import dev.mesh.task.builtin.Verification.Stage;
 import dev.mesh.task.service.VerifiedTask;
+import dev.mesh.task.steps.Cancelled;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +26,7 @@ import java.util.function.Consumer;
 public final class AgreeKind implements TaskHandler {
   /**
    * How many times at most the handler checks the runs. Each check and each pause is a durable
-   * step, and a task may have only 1,000 steps. The checks and the pauses between them add up to
-   * more than a day.
+   * step. The checks and the pauses between them add up to more than a day.
    */
   private static final int MAX_CHECKS = 480;
 
@@ -60,7 +60,13 @@ public final class AgreeKind implements TaskHandler {
             String.class,
             () -> "%s:%08x-".formatted(context.id(), new SecureRandom().nextInt()));
     Verification runs = new Verification(tasks, task, prefix);
-    follow(context, runs);
+    try {
+      follow(context, runs);
+    } catch (Cancelled e) {
+      runs.read();
+      runs.cancelOpenRuns();
+      throw e;
+    }
     runs.read();
     return CompletableFuture.completedStage(conclude(context.id(), prefix, runs).toArray());
   }

@@ -25,8 +25,8 @@ import java.util.TreeMap;
  * is replaced by another run. Not thread-safe.
  */
 final class Verification {
-  /** The largest agreed result that is stored. All steps of a task have only 128 KiB. */
-  private static final int MAX_STORED_RESULT = 32 * 1024;
+  /** The largest agreed result that is stored. A step has it in base64. */
+  private static final int MAX_STORED_RESULT = 128 * 1024;
 
   enum Stage {
     RUNNING,

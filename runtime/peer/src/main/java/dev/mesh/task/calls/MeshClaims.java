@@ -12,17 +12,28 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.TaskClaims.Claim;
+import dev.mesh.task.TaskClaims.Claimed;
+import dev.mesh.task.TaskClaims.Preview;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
-import dev.mesh.task.service.RunTexts;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.ReportChecks;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.RunTexts;
+import dev.mesh.task.replay.StepClaims;
+import dev.mesh.task.schedule.rules.Run;
+import dev.mesh.task.service.StepCommands;
+import dev.mesh.task.service.TaskSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -39,8 +50,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Implements {@link TaskClaims} with calls to the mesh's ledgers. */
-final class MeshClaims implements TaskClaims {
+final class MeshClaims implements StepClaims {
   private static final Set<TaskStatus> HELD = EnumSet.of(TaskStatus.AWARDED, TaskStatus.RUNNING);
+
+  private static final Set<TaskStatus> COMPLETED = EnumSet.of(TaskStatus.COMPLETED);
 
   /** The possible states of a task after a failed attempt. */
   private static final Set<TaskStatus> FAILED = EnumSet.of(TaskStatus.QUEUED, TaskStatus.FAILED);
@@ -49,28 +62,31 @@ final class MeshClaims implements TaskClaims {
   private final LockService sessions;
   private final LeaseMargins margins = new LeaseMargins();
   private final int maxResult;
+  private final StepCommands commands;
 
-  MeshClaims(LedgerClient ledgers, LockService sessions, int maxResult) {
+  MeshClaims(LedgerClient ledgers, LockService sessions, TaskSettings settings) {
     this.ledgers = ledgers;
     this.sessions = sessions;
-    this.maxResult = maxResult;
+    this.maxResult = settings.maxPayload();
+    this.commands = StepCommands.of(settings);
   }
 
   @Override
   public CompletionStage<List<Claimed>> claim(Claim claim) {
-    return claimUnless(Optional.empty(), claim);
+    return claimRuns(claim, Optional.empty()).thenApply(MeshClaims::tasksOf);
   }
 
   @Override
   public CompletionStage<List<Claimed>> claim(Claim claim, CompletionStage<?> abandoned) {
-    return claimUnless(Optional.of(abandoned), claim);
+    return claimRuns(claim, Optional.of(abandoned)).thenApply(MeshClaims::tasksOf);
   }
 
-  /**
-   * @param gone completes when the program has gone; empty if that cannot be known
-   */
-  private CompletionStage<List<Claimed>> claimUnless(
-      Optional<CompletionStage<?>> gone, Claim claim) {
+  private static List<Claimed> tasksOf(List<Run> runs) {
+    return runs.stream().map(Run::task).toList();
+  }
+
+  @Override
+  public CompletionStage<List<Run>> claimRuns(Claim claim, Optional<CompletionStage<?>> gone) {
     Optional<TasksException> refusal = ledgers.refusal();
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
@@ -86,7 +102,7 @@ final class MeshClaims implements TaskClaims {
    * Keeps a new session alive while the claim waits. If the claim gets tasks, the claiming program
    * takes over the session; otherwise the session is closed.
    */
-  private CompletionStage<List<Claimed>> claimUnder(
+  private CompletionStage<List<Run>> claimUnder(
       KeptSession session, Claim claim, Optional<CompletionStage<?>> gone) {
     return claimUnder(session.id(), claim, gone)
         .whenComplete(
@@ -103,18 +119,21 @@ final class MeshClaims implements TaskClaims {
    * Claims tasks, and then renews the session. Returns no tasks if the session has ended during the
    * wait.
    */
-  private CompletionStage<List<Claimed>> claimUnder(
+  private CompletionStage<List<Run>> claimUnder(
       String session, Claim claim, Optional<CompletionStage<?>> gone) {
     ClaimSearch search = new ClaimSearch(ledgers, claim, session);
     CompletionStage<List<AwardedTask>> found = search.run();
     gone.ifPresent(it -> it.thenRun(search::abandon));
     return found
-        .thenApply(tasks -> tasks.stream().map(MeshClaims::task).toList())
+        .thenApply(
+            tasks ->
+                tasks.stream()
+                    .map(it -> new Run(task(it), new HistoryPage(it.steps(), it.isCut())))
+                    .toList())
         .thenCompose(
             tasks ->
                 renewSession(session)
-                    .<List<Claimed>>handle(
-                        (renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
+                    .<List<Run>>handle((renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
         .thenCompose(
             tasks ->
                 !tasks.isEmpty() && gone.filter(it -> it.toCompletableFuture().isDone()).isPresent()
@@ -249,29 +268,60 @@ final class MeshClaims implements TaskClaims {
 
   @Override
   public CompletionStage<TaskView> complete(String id, long token, byte[] result) {
-    return result.length > maxResult
-        ? CompletableFuture.failedStage(
-            new TasksException(Code.TOO_LARGE, RunTexts.tooLarge(result.length, maxResult)))
-        : finish(id, token, Outcome.SUCCESS, Bytes.wrap(result.clone()));
+    return finish(id, token, Outcome.SUCCESS, Bytes.wrap(result.clone()));
   }
 
   @Override
   public CompletionStage<TaskView> fail(String id, long token, String error) {
-    return finish(id, token, Outcome.FAILURE, Bytes.utf8(RunTexts.shortenError(error)));
+    return finish(id, token, Outcome.FAILURE, Bytes.utf8(error));
   }
 
   private CompletionStage<TaskView> finish(String id, long token, Outcome how, Bytes output) {
-    Result result = new Result(Task.checkId(id), token, 0, how, output);
-    return change(
-            id,
-            token,
-            number -> new Call.Finish(number, result),
-            how == Outcome.SUCCESS ? EnumSet.of(TaskStatus.COMPLETED) : FAILED)
+    return report(id, token, new RunOutput(how, output, List.of()))
+        .thenApply(Optional::orElseThrow);
+  }
+
+  @Override
+  public CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report) {
+    Outcome how = report.outcome();
+    int bytes =
+        (how == Outcome.CONTINUED
+                ? Continuation.fromBytes(report.output()).payload()
+                : report.output())
+            .length();
+    if ((how == Outcome.SUCCESS || how == Outcome.CONTINUED) && bytes > maxResult) {
+      return CompletableFuture.failedStage(
+          new TasksException(Code.TOO_LARGE, RunTexts.tooLarge(bytes, maxResult)));
+    }
+    RunOutput checked = ReportChecks.check(report);
+    Result result = commands.resultOf(Task.checkId(id), token, checked);
+    Function<Long, Call> finish = number -> new Call.Finish(number, result);
+    if (!how.isAnsweredWithTask()) {
+      return ledgers
+          .call(ledgers.ledgerOf(id), finish, Duration.ZERO)
+          .thenApply(taken -> Optional.empty());
+    }
+    return change(id, token, finish, how == Outcome.SUCCESS ? COMPLETED : FAILED)
         .thenApply(
             task -> {
               renewSession(task); // the program may hold other tasks under this session
-              return TaskViews.of(task, true);
+              return Optional.of(TaskViews.of(task, true));
             });
+  }
+
+  @Override
+  public CompletionStage<HistoryPage> read(String id, long token, int from) {
+    if (from < 0) {
+      throw new InvalidTaskException(
+          "position %d is not in a history, which begins at 0".formatted(from));
+    }
+    return ledgers
+        .call(
+            ledgers.ledgerOf(Task.checkId(id)),
+            number -> new Call.ReadSteps(number, id, token, from),
+            Duration.ZERO)
+        .thenApply(Answer.History.class::cast)
+        .thenApply(page -> new HistoryPage(page.steps(), page.isCut()));
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.Task;
@@ -26,7 +27,7 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.Notification;
-import dev.mesh.task.service.NotifySettings;
+import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,8 +63,7 @@ public final class MeshTasks implements Tasks {
   private final GroupCalls groups;
   private final PausedKinds pausedKinds;
   private final TaskClaims claims;
-  private final int maxPayload;
-  private final NotifySettings notifications;
+  private final TaskSettings settings;
 
   /**
    * @param nearestReplica sends a query to the nearest replica of the ledger with a given number
@@ -80,9 +80,8 @@ public final class MeshTasks implements Tasks {
     this.counts = new KindCounts(ledgers, settings.ledger());
     this.groups = new GroupCalls(ledgers);
     this.pausedKinds = new PausedKinds(ledgers);
-    this.maxPayload = settings.maxPayload();
-    this.claims = new MeshClaims(ledgers, sessions, maxPayload);
-    this.notifications = settings.notifications();
+    this.settings = settings;
+    this.claims = new MeshClaims(ledgers, sessions, settings);
   }
 
   @Override
@@ -208,17 +207,7 @@ public final class MeshTasks implements Tasks {
   }
 
   private Optional<TasksException> refusal(Task task) {
-    Optional<TasksException> readOnly = ledgers.refusal();
-    if (readOnly.isPresent()) {
-      return readOnly;
-    } else if (task.payload().length() > maxPayload) {
-      return Optional.of(
-          new TasksException(
-              Code.TOO_LARGE,
-              "the payload of task '%s' has %d bytes, more than mesh.tasks.max-payload = %d; store it elsewhere and submit its name"
-                  .formatted(task.id(), task.payload().length(), maxPayload)));
-    }
-    return task.relations().notifyUrl().flatMap(notifications::refusal);
+    return ledgers.refusal().or(() -> settings.refusal(task));
   }
 
   private CompletionStage<Answer> open(Task task, boolean untilEnd, Optional<Duration> limit) {
@@ -280,6 +269,18 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskView> signal(String id, String name, byte[] value) {
+    return send(id, name, Optional.empty(), value);
+  }
+
+  @Override
+  public CompletionStage<TaskView> queueSignal(
+      String id, String name, String signalId, byte[] value) {
+    return send(id, name, Optional.of(Task.checkStep(signalId)), value);
+  }
+
+  private CompletionStage<TaskView> send(
+      String id, String name, Optional<String> signalId, byte[] value) {
+    int maxPayload = settings.maxPayload();
     Task.checkId(id);
     Task.checkStep(name);
     if (value.length > maxPayload) {
@@ -292,13 +293,16 @@ public final class MeshTasks implements Tasks {
     Bytes copy = Bytes.wrap(value.clone());
     return ledgers
         .call(
-            ledgers.ledgerOf(id), number -> new Call.Signal(number, id, name, copy), Duration.ZERO)
-        .thenApply(answer -> signalled((Answer.Found) answer, name));
+            ledgers.ledgerOf(id),
+            number -> new Call.Signal(number, id, name, signalId, copy),
+            Duration.ZERO)
+        .thenApply(answer -> signalled((Answer.Found) answer, name, signalId));
   }
 
-  private static TaskView signalled(Answer.Found answer, String name) {
+  private static TaskView signalled(Answer.Found answer, String name, Optional<String> signalId) {
     TaskView task = TaskViews.of(answer.task(), true);
-    if (answer.task().record().steps().find(Step.signalName(name)).isEmpty()) {
+    String entry = signalId.map(it -> StepNames.sent(name, it)).orElse(Step.signalName(name));
+    if (task.status().terminal() && !answer.task().record().steps().has(entry)) {
       throw new TasksException(
           Code.CONFLICT,
           "task '%s' ended as %s before the signal '%s' came"

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -25,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Converts the records of the ledger to the views that applications get. */
-final class TaskViews {
+public final class TaskViews {
   private TaskViews() {}
 
   static TaskStatus status(Phase phase) {
@@ -36,7 +37,7 @@ final class TaskViews {
     return Phase.valueOf(status.name());
   }
 
-  static TaskView of(Answer.TaskView view, boolean withHistory) {
+  public static TaskView of(Answer.TaskView view, boolean withHistory) {
     TaskRecord task = view.record();
     Optional<End> end = task.end();
     Optional<String> error =
@@ -55,7 +56,7 @@ final class TaskViews {
         new Output(
             end.filter(it -> it.status() == Status.COMPLETED).map(End::output),
             error,
-            task.steps().finished().stream().map(TaskViews::step).toList()),
+            stepsOf(task)),
         view.why(),
         withHistory ? history(view) : List.of(),
         false);
@@ -144,6 +145,16 @@ final class TaskViews {
   private static TaskView.Entry entry(
       long at, TaskStatus status, Optional<PeerId> peer, int attempt, String note) {
     return new TaskView.Entry(Instant.ofEpochMilli(at), status, peer, attempt, note);
+  }
+
+  /** Leaves out the ids of signals, which the record keeps for repeated calls. */
+  private static List<TaskView.Step> stepsOf(TaskRecord task) {
+    return task.steps().finished().isEmpty()
+        ? List.of()
+        : task.steps().withPreviews().finished().stream()
+            .filter(it -> !it.name().startsWith(StepNames.SENT))
+            .map(TaskViews::step)
+            .toList();
   }
 
   private static TaskView.Step step(Steps.Step step) {

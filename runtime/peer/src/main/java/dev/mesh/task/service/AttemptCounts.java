@@ -30,7 +30,7 @@ public final class AttemptCounts implements Extension {
     busyNanos.add(nanos);
     if (outcome == Outcome.SUCCESS) {
       succeeded.increment();
-    } else if (outcome != Outcome.SUSPENDED) {
+    } else if (outcome.isFailure()) {
       failed.increment();
     }
   }

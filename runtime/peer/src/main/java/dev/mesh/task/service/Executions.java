@@ -6,12 +6,14 @@ import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
-import dev.mesh.task.Tasks;
+import dev.mesh.task.replay.StepClaims;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,14 +29,11 @@ public final class Executions implements AutoCloseable {
     /** Called when a handler starts. */
     void started(AwardId run);
 
-    /** Called when a handler has finished a step. The ledger has to store it soon. */
-    void stepped(AwardId run, Step step);
-
-    /** Called when a handler waits until its steps are stored. */
-    void flush();
+    /** Called when a handler waits until the ledger has stored its commands. */
+    void stepped(AwardId run, List<StepCommand> commands);
 
     /** Called when a run has ended; see {@link dev.mesh.protocols.tasks.Worker#ended}. */
-    void ended(AwardId run, Outcome outcome, Bytes output, long nanos);
+    void ended(Result result, long nanos);
 
     /** Called when a handler has reported progress. */
     void progressed(AwardId run, String text);
@@ -42,9 +41,11 @@ public final class Executions implements AutoCloseable {
 
   private final Handlers handlers;
   private final ExecutorService threads;
+  private final ExecutorService stepThreads = Executors.newCachedThreadPool(Executions::thread);
   private final int maxResult;
   private final Optional<ExecutionLog> log;
-  private final Supplier<Tasks> tasks;
+  private final StepCommands commands;
+  private final Supplier<StepClaims> claims;
   private final AttemptCounts counts;
 
   /** The runs that wait for a slot or have not ended. */
@@ -54,7 +55,7 @@ public final class Executions implements AutoCloseable {
    * @param slots the number of handlers that run at once; each has a thread, so it may block
    * @param maxResult the maximum size of a result, in bytes
    * @param log records each start
-   * @param tasks returns the tasks of the mesh, for handlers that run other tasks
+   * @param claims returns the calls that read the rest of a history
    */
   public Executions(
       Handlers handlers,
@@ -62,13 +63,15 @@ public final class Executions implements AutoCloseable {
       int maxResult,
       Optional<ExecutionLog> log,
       AttemptCounts counts,
-      Supplier<Tasks> tasks) {
+      StepCommands commands,
+      Supplier<StepClaims> claims) {
     this.counts = counts;
     this.handlers = handlers;
     this.threads = Executors.newFixedThreadPool(slots, Executions::thread);
     this.maxResult = maxResult;
     this.log = log;
-    this.tasks = tasks;
+    this.commands = commands;
+    this.claims = claims;
   }
 
   private static Thread thread(Runnable work) {
@@ -85,7 +88,8 @@ public final class Executions implements AutoCloseable {
     Optional<TaskHandler> handler = handlers.of(kind);
     if (handler.isEmpty()) {
       String error = "the peer has no handler for kind '" + kind + "'";
-      listener.ended(id, Outcome.FAILURE, Bytes.utf8(error), 0);
+      listener.ended(
+          new Result(award.id(), award.token(), 0, Outcome.FAILURE, Bytes.utf8(error)), 0);
       return;
     }
     Execution execution =
@@ -94,10 +98,22 @@ public final class Executions implements AutoCloseable {
             handler.get(),
             maxResult,
             this,
-            listener,
-            tasks.get());
+            listener);
     open.put(id, execution);
     threads.execute(execution);
+  }
+
+  StepCommands commands() {
+    return commands;
+  }
+
+  StepClaims claims() {
+    return claims.get();
+  }
+
+  /** Runs a parallel step. Each run bounds the number of its own. */
+  void runStep(Runnable work) {
+    stepThreads.execute(work);
   }
 
   void started(AwardedTask award) {
@@ -148,6 +164,7 @@ public final class Executions implements AutoCloseable {
   public void close() {
     open.values().forEach(Execution::cancel);
     threads.shutdown();
+    stepThreads.shutdown();
     log.ifPresent(ExecutionLog::close);
   }
 }

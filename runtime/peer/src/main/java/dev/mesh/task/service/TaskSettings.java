@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.task.Task;
+import dev.mesh.task.TasksException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +62,18 @@ public record TaskSettings(
                 tasks.config().getStringList("readable-folders").stream().map(Path::of).toList()),
         NotifySettings.of(tasks.sub("notify")),
         log.isEmpty() ? Optional.empty() : Optional.of(tasks.parsed("execution-log", Path::of)));
+  }
+
+  /** Returns why these settings do not allow a task. */
+  public Optional<TasksException> refusal(Task task) {
+    if (task.payload().length() > maxPayload) {
+      return Optional.of(
+          new TasksException(
+              TasksException.Code.TOO_LARGE,
+              "the payload of task '%s' has %d bytes, more than mesh.tasks.max-payload = %d; store it elsewhere and submit its name"
+                  .formatted(task.id(), task.payload().length(), maxPayload)));
+    }
+    return task.relations().notifyUrl().flatMap(notifications::refusal);
   }
 
   private static long maxOpenBytes(CheckedConfig tasks) {

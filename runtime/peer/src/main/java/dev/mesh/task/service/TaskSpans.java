@@ -90,7 +90,7 @@ record TaskSpans(Optional<Span> attempt) {
   void end(Outcome outcome, Bytes output) {
     attempt.ifPresent(
         span -> {
-          if (outcome != Outcome.SUCCESS && outcome != Outcome.SUSPENDED) {
+          if (outcome.isFailure() || outcome == Outcome.WRONG_VERSION) {
             span.setStatus(StatusCode.ERROR, output.asUtf8());
           }
           span.setAttribute("mesh.task.outcome", outcome.name().toLowerCase(Locale.ROOT)).end();

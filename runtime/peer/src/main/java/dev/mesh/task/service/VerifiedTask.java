@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
@@ -27,19 +28,31 @@ public record VerifiedTask(Terms terms, Bytes payload) {
 
   /** The settings that each run inherits from the original task. */
   record Terms(
-      String kind, Task.PeerChoice peer, int priority, int retries, Optional<Task.Limit> limit) {}
+      String kind,
+      Task.PeerChoice peer,
+      int priority,
+      int retries,
+      Optional<Task.Limit> limit,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<AttemptTimes> times) {}
 
   /** Returns the task that the ledger keeps in the place of {@code task}. */
   public static Task wrap(Task task) {
     Relations all = task.relations();
-    Terms terms = new Terms(task.kind(), task.peer(), task.priority(), task.retries(), all.limit());
+    Terms terms =
+        new Terms(
+            task.kind(),
+            task.peer(),
+            task.priority(),
+            task.retries(),
+            all.limit(),
+            AttemptTimes.of(task));
     return new Task(
         task.id(),
         KIND,
         new BinaryWriter(256).bytes(JsonValues.write(terms)).bytes(task.payload()).done(),
         Task.of(KIND).peer(),
         task.priority(),
-        task.timing(),
+        new Task.Timing(task.timing().notBefore(), task.timing().deadline()),
         new Relations(
             all.after(),
             all.anyEnd(),
@@ -89,7 +102,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
         new Task.PeerChoice(
             terms.peer().capabilities(), terms.peer().placement(), avoided, Optional.empty()),
         terms.priority(),
-        new Task.Timing(Optional.empty(), deadline),
+        AttemptTimes.timing(terms.times(), deadline),
         new Relations(
             List.of(), false, terms.limit(), Optional.empty(), Optional.empty(), Optional.empty()),
         terms.retries());

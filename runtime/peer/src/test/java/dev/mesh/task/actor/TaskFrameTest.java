@@ -12,7 +12,6 @@ import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
-import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
@@ -65,7 +64,7 @@ class TaskFrameTest {
     TaskContent content = new TaskContent(1, Bytes.EMPTY, LARGE);
     List<AwardedTask> awards =
         IntStream.range(0, 10)
-            .mapToObj(i -> new AwardedTask("t" + i, i, 1, 0, content, Steps.NONE))
+            .mapToObj(i -> new AwardedTask("t" + i, i, 1, 0, content, List.of(), false))
             .toList();
     List<AwardId> confirmed = List.of(new AwardId("c", 1));
     Orders orders = new Orders(7, 10, 0, awards, confirmed, List.of(), List.of(), List.of());

@@ -9,12 +9,12 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -27,7 +27,14 @@ import org.junit.jupiter.api.Test;
 class ExecutionsTest {
   private final Handlers handlers = new Handlers(() -> {});
   private final Executions executions =
-      new Executions(handlers, 1, 100, Optional.empty(), new AttemptCounts(), () -> null);
+      new Executions(
+          handlers,
+          1,
+          100,
+          Optional.empty(),
+          new AttemptCounts(),
+          new StepCommands(task -> Optional.empty()),
+          () -> null);
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final BlockingQueue<CompletableFuture<byte[]>> stages = new LinkedBlockingQueue<>();
 
@@ -39,15 +46,12 @@ class ExecutionsTest {
         }
 
         @Override
-        public void ended(AwardId run, Outcome outcome, Bytes output, long nanos) {
-          events.add(run.id() + " " + outcome);
+        public void ended(Result result, long nanos) {
+          events.add(result.id() + " " + result.outcome());
         }
 
         @Override
-        public void stepped(AwardId run, Step step) {}
-
-        @Override
-        public void flush() {}
+        public void stepped(AwardId run, List<StepCommand> commands) {}
 
         @Override
         public void progressed(AwardId run, String text) {}
@@ -81,7 +85,8 @@ class ExecutionsTest {
             Optional.empty(),
             Optional.empty());
     executions.start(
-        new AwardedTask(id, 1, 1, 0, TaskContent.of(spec, Bytes.EMPTY), Steps.NONE), listener);
+        new AwardedTask(id, 1, 1, 0, TaskContent.of(spec, Bytes.EMPTY), List.of(), false),
+        listener);
   }
 
   @Test
@@ -118,7 +123,7 @@ class ExecutionsTest {
     executions.stop(new AwardId("y", 1));
     stages.take().complete(new byte[0]);
     assertEquals("x SUCCESS", events.take());
-    assertEquals("y PERMANENT_FAILURE", events.take());
+    assertEquals("y STEP", events.take());
     assertTrue(stages.isEmpty());
   }
 

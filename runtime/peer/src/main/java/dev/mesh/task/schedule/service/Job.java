@@ -1,9 +1,11 @@
 package dev.mesh.task.schedule.service;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import dev.mesh.task.service.AttemptTimes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
@@ -22,7 +24,8 @@ public record Job(
     int priority,
     Optional<Duration> deadline,
     Relations relations,
-    int retries) {
+    int retries,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<AttemptTimes> times) {
 
   public static Job of(Task task, Instant now) {
     return new Job(
@@ -32,7 +35,8 @@ public record Job(
         task.priority(),
         task.timing().deadline().map(deadline -> wholeSeconds(Duration.between(now, deadline))),
         task.relations(),
-        task.retries());
+        task.retries(),
+        AttemptTimes.of(task));
   }
 
   /**
@@ -59,7 +63,7 @@ public record Job(
         Bytes.wrap(Base64.getDecoder().decode(payload)),
         peer,
         priority,
-        new Task.Timing(Optional.empty(), deadline.map(start::plus)),
+        AttemptTimes.timing(times, deadline.map(start::plus)),
         relations,
         retries);
   }

@@ -1,24 +1,28 @@
-package dev.mesh.task.calls;
+package dev.mesh.task.service;
 
+import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
-import dev.mesh.task.service.TraceHeaders;
-import dev.mesh.task.service.VerifiedTask;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.RunInput;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.TreeSet;
 
-/** Converts the tasks of applications to the form that the ledger keeps. */
-final class TaskContents {
+/** Converts the tasks of applications to the form that the ledger keeps, and back. */
+public final class TaskContents {
   private TaskContents() {}
 
-  static TaskContent of(Task task) {
+  public static TaskContent of(Task task) {
     Task.PeerChoice peer = task.peer();
     if (peer.agreement().isPresent()) {
       return of(VerifiedTask.wrap(task));
@@ -34,13 +38,33 @@ final class TaskContents {
         new TaskSpec(
             requirement.toBytes(),
             task.priority(),
-            task.retries(),
+            attempts(task),
             task.timing().notBefore().map(Instant::toEpochMilli).orElse(0L),
             task.timing().deadline().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE),
             new Predecessors(relations.after(), relations.anyEnd()),
             relations.limit().map(TaskContents::limit),
             relations.group());
     return TaskContent.of(spec, task.payload(), TraceHeaders.traceOf(task));
+  }
+
+  private static Attempts attempts(Task task) {
+    return new Attempts(
+        task.retries(),
+        task.timing().timeout().map(Duration::toMillis).orElse(0L),
+        task.timing().backoff().map(it -> new Backoff(it.first(), it.longest())));
+  }
+
+  /** Returns an awarded task as its handler gets it. */
+  public static RunInput inputOf(AwardedTask award, String kind, long deadline, int maxResult) {
+    return new RunInput(
+        award.id(),
+        kind,
+        award.content().payload(),
+        award.attempt(),
+        award.token(),
+        Optional.of(deadline).filter(it -> it != Long.MAX_VALUE).map(Instant::ofEpochMilli),
+        new HistoryPage(award.steps(), award.isCut()),
+        maxResult);
   }
 
   private static Limit limit(Task.Limit limit) {

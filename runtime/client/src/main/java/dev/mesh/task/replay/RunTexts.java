@@ -1,4 +1,6 @@
-package dev.mesh.task.service;
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.tasks.ledger.StepNames;
 
 /** The texts that a run leaves in its task, whether a peer or an outside program has run it. */
 public final class RunTexts {
@@ -19,5 +21,10 @@ public final class RunTexts {
 
   public static String shortenProgress(String note) {
     return note.length() <= MAX_PROGRESS ? note : note.substring(0, MAX_PROGRESS);
+  }
+
+  /** Returns the name of an entry as the handler knows it. */
+  static String plain(String entry) {
+    return entry.startsWith(StepNames.START) ? entry.substring(StepNames.START.length()) : entry;
   }
 }

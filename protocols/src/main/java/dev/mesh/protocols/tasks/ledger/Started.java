@@ -1,0 +1,59 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+
+/** The values of the entries {@code start:X}: texts whose parts are separated by spaces. */
+public final class Started {
+  private Started() {}
+
+  /**
+   * A timer, as {@code DUE NOTE}.
+   *
+   * @param due its end, by the ledger's steady clock
+   * @param note the error that a step is retried for; may be empty
+   */
+  public record Timer(long due, String note) {
+    public static boolean isStoredIn(Step step) {
+      return step.name().startsWith(StepNames.START) && StepNames.isTimer(nameOf(step));
+    }
+
+    public static Timer of(Step start) {
+      String[] parts = start.result().asUtf8().split(" ", 2);
+      return new Timer(Long.parseLong(parts[0]), parts[1]);
+    }
+
+    public Bytes toBytes() {
+      return Bytes.utf8(due + " " + note);
+    }
+  }
+
+  /**
+   * A child, as {@code ID CHECK attached} or {@code ID CHECK detached}.
+   *
+   * @param check lets a later run recognize the child: its kind, and perhaps {@code /} and a hash
+   */
+  public record Child(String id, String check, boolean isDetached) {
+    public static boolean isStoredIn(Step step) {
+      return step.name().startsWith(StepNames.START) && StepNames.isChild(nameOf(step));
+    }
+
+    public static Child of(Step start) {
+      return of(start.result());
+    }
+
+    public static Child of(Bytes value) {
+      String[] parts = value.asUtf8().split(" ", 3);
+      return new Child(parts[0], parts[1], parts[2].equals("detached"));
+    }
+
+    public Bytes toBytes() {
+      return Bytes.utf8(id + " " + check + (isDetached ? " detached" : " attached"));
+    }
+  }
+
+  /** Returns the X of an entry {@code start:X}. */
+  public static String nameOf(Step start) {
+    return start.name().substring(StepNames.START.length());
+  }
+}

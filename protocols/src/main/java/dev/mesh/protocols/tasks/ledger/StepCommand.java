@@ -1,0 +1,109 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a handler adds to the history of its task. A command has no effect if the history has its
+ * entry already, so it may be repeated.
+ */
+public sealed interface StepCommand {
+  /** The most bytes that the ledger adds to the entry of a child or a timer. */
+  int START_BYTES = 400;
+
+  /** Says that the first step may have had an effect. */
+  StepCommand BEGUN = new Store(StepNames.BEGUN, Bytes.EMPTY);
+
+  int STORE = 1;
+  int START_TIMER = 2;
+  int START_CHILD = 3;
+  int REFUSE_CHILD = 4;
+
+  /** Stores a value under a name that is {@link StepNames#isStoredByHandler}. */
+  record Store(String name, Bytes value) implements StepCommand {}
+
+  /** Starts a timer, whose end becomes the entry {@code name}. */
+  record StartTimer(String name, long millis, String note) implements StepCommand {}
+
+  /**
+   * Submits a child, whose result becomes the entry {@code name}.
+   *
+   * @param check see {@link Started.Child}
+   * @param notification the task that reports the end of the child to a URL
+   */
+  record StartChild(
+      String name,
+      String check,
+      boolean isDetached,
+      TaskContent content,
+      Optional<TaskContent> notification)
+      implements StepCommand {}
+
+  /** Records a child that the mesh does not accept. For the handler, that child has failed. */
+  record RefuseChild(String name, String check, String why) implements StepCommand {}
+
+  String name();
+
+  /** Returns the name of the entry that the command adds. */
+  default String entry() {
+    return this instanceof Store ? name() : StepNames.START + name();
+  }
+
+  /** Returns at least the size of the entry that the command adds. */
+  default int entryBytes() {
+    if (this instanceof Store it) {
+      return it.name().length() + it.value().length();
+    }
+    return START_BYTES + (this instanceof StartTimer it ? it.note().length() : 0);
+  }
+
+  /** Returns the approximate size of the binary form. */
+  default int bytes() {
+    return entryBytes() + (this instanceof StartChild it ? it.content().length() : 0);
+  }
+
+  static int bytes(List<StepCommand> commands) {
+    int sum = 0;
+    for (StepCommand command : commands) {
+      sum += command.bytes();
+    }
+    return sum;
+  }
+
+  default void writeTo(BinaryWriter out) {
+    if (this instanceof Store it) {
+      out.u8(STORE).text(it.name()).bytes(it.value());
+    } else if (this instanceof StartTimer it) {
+      out.u8(START_TIMER).text(it.name()).i64(it.millis()).text(it.note());
+    } else if (this instanceof StartChild it) {
+      out.u8(START_CHILD).text(it.name()).text(it.check()).flag(it.isDetached());
+      it.content().writeTo(out);
+      out.optional(it.notification(), TaskContent::writeTo);
+    } else if (this instanceof RefuseChild it) {
+      out.u8(REFUSE_CHILD).text(it.name()).text(it.check()).text(it.why());
+    }
+  }
+
+  static StepCommand readFrom(BinaryReader in) {
+    int code = in.u8();
+    return switch (code) {
+      case STORE -> new Store(in.text(), in.bytes());
+      case START_TIMER -> new StartTimer(in.text(), in.i64(), in.text());
+      case START_CHILD ->
+          new StartChild(
+              in.text(), in.text(), in.flag(), readTask(in), in.optional(StepCommand::readTask));
+      case REFUSE_CHILD -> new RefuseChild(in.text(), in.text(), in.text());
+      default ->
+          throw new BinaryReader.MalformedException("a command has the unknown kind " + code);
+    };
+  }
+
+  private static TaskContent readTask(BinaryReader in) {
+    TaskContent task = TaskContent.readFrom(in);
+    TaskSpec.checkReadable(task.spec());
+    return task;
+  }
+}

@@ -1,0 +1,129 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import java.util.List;
+
+/**
+ * The names in a task's history. The names that users choose have no colon, so each prefix here
+ * marks another kind of entry. Stored tasks and workers in other languages depend on these names.
+ *
+ * <table>
+ *   <caption>The entries of a history</caption>
+ *   <tr><th>name</th><th>written by</th><th>value</th></tr>
+ *   <tr><td>NAME</td><td>handler</td><td>the result of a step</td></tr>
+ *   <tr><td>failed:X</td><td>handler</td><td>the failure of X that the handler has acted on</td></tr>
+ *   <tr><td>first:NAME</td><td>handler</td><td>the name of the entry that came first</td></tr>
+ *   <tr><td>version:NAME</td><td>handler</td><td>none</td></tr>
+ *   <tr><td>cancelled:</td><td>handler</td><td>the call at which the handler saw the cancel</td></tr>
+ *   <tr><td>state:</td><td>handler</td><td>the latest published state</td></tr>
+ *   <tr><td>begun:</td><td>handler</td><td>none; the first step may have had an effect</td></tr>
+ *   <tr><td>start:X</td><td>handler</td><td>see {@link Started}</td></tr>
+ *   <tr><td>sleep:N, timer:NAME, retry:NAME:N</td><td>ledger</td><td>none; the timer is over</td></tr>
+ *   <tr><td>run:N, child:NAME, after:ID</td><td>ledger</td><td>the result of another task</td></tr>
+ *   <tr><td>ended:X</td><td>ledger</td><td>why that task has no result; none once it is retried</td></tr>
+ *   <tr><td>cancel:</td><td>ledger</td><td>the id of the task that this one cleans up after</td></tr>
+ *   <tr><td>cleanup:</td><td>ledger</td><td>the id of the task that cleans up after this one</td></tr>
+ *   <tr><td>earlier:ID</td><td>ledger</td><td>none; a child from before the task was continued</td></tr>
+ *   <tr><td>signal:NAME, signal:NAME:N</td><td>sender</td><td>the first, and the Nth signal</td></tr>
+ *   <tr><td>sent:NAME:ID</td><td>sender</td><td>a checksum of the signal with this id</td></tr>
+ * </table>
+ */
+public final class StepNames {
+  public static final String FAILED = "failed:";
+  public static final String FIRST = "first:";
+  public static final String VERSION = "version:";
+  public static final String CANCELLED = "cancelled:";
+  public static final String STATE = "state:";
+  public static final String BEGUN = "begun:";
+  public static final String START = "start:";
+  public static final String SLEEP = "sleep:";
+  public static final String TIMER = "timer:";
+  public static final String RETRY = "retry:";
+  public static final String RUN = "run:";
+  public static final String CHILD = "child:";
+  public static final String AFTER = "after:";
+  public static final String ENDED = "ended:";
+  public static final String CANCEL = "cancel:";
+  public static final String CLEANUP = "cleanup:";
+  public static final String EARLIER = "earlier:";
+  public static final String SIGNAL = "signal:";
+  public static final String SENT = "sent:";
+
+  /** Stands in a shortened history for its oldest entries. Its value is their number. */
+  public static final String OMITTED = "omitted:";
+
+  private static final List<String> STORED_BY_HANDLER =
+      List.of(FAILED, FIRST, VERSION, CANCELLED, STATE, BEGUN);
+  private static final List<String> HIDDEN =
+      List.of(START + SLEEP, START + TIMER, START + RUN, AFTER, BEGUN, EARLIER);
+
+  /** Who writes an entry. Each author has room of its own in a history. */
+  public enum Author {
+    HANDLER,
+    SENDER,
+    LEDGER
+  }
+
+  private StepNames() {}
+
+  public static Author authorOf(String name) {
+    if (isStoredByHandler(name) || name.startsWith(START)) {
+      return Author.HANDLER;
+    }
+    return name.startsWith(SIGNAL) || name.startsWith(SENT) ? Author.SENDER : Author.LEDGER;
+  }
+
+  /** Returns whether a handler may store an entry with this name and any value. */
+  public static boolean isStoredByHandler(String name) {
+    return name.indexOf(':') < 0 || startsWithAny(name, STORED_BY_HANDLER);
+  }
+
+  public static boolean isTimer(String name) {
+    return name.startsWith(SLEEP) || name.startsWith(TIMER) || name.startsWith(RETRY);
+  }
+
+  public static boolean isChild(String name) {
+    return name.startsWith(RUN) || name.startsWith(CHILD);
+  }
+
+  /** Returns whether every later run of the handler must come across this entry. */
+  public static boolean mustBeReplayed(String name) {
+    return authorOf(name) == Author.HANDLER
+        ? !name.equals(STATE) && !name.equals(BEGUN)
+        : isTimer(name) || isChild(name);
+  }
+
+  /** Returns whether users see the entry among the steps of a task. */
+  static boolean isShown(String name) {
+    return !startsWithAny(name, HIDDEN);
+  }
+
+  /** Returns the entry of a signal; {@code number} counts the signals of that name from 1. */
+  public static String signal(String name, int number) {
+    return number == 1 ? SIGNAL + name : SIGNAL + name + ":" + number;
+  }
+
+  /** Returns the entry that remembers the id of a queued signal. */
+  public static String sent(String name, String signalId) {
+    return SENT + name + ":" + signalId;
+  }
+
+  /** Returns the id of a child, unless another task has that id. */
+  public static String childId(String parent, String entry) {
+    return parent + entry.substring(entry.indexOf(':'));
+  }
+
+  /** Returns the name that users have given to the signal with this entry. */
+  public static String signalOf(String entry) {
+    int end = entry.indexOf(':', SIGNAL.length());
+    return entry.substring(SIGNAL.length(), end < 0 ? entry.length() : end);
+  }
+
+  private static boolean startsWithAny(String name, List<String> prefixes) {
+    for (String prefix : prefixes) {
+      if (name.startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

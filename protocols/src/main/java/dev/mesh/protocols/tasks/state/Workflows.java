@@ -1,0 +1,300 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.state.TaskRow.Owner;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * The rules for tasks with durable steps: what the commands of a handler do, how the end of a child
+ * gets into its parent's history, and what follows from a cancel.
+ *
+ * <p>A cancelled task ends at once. If its handler has begun with steps, another task takes over
+ * the history, and lets the handler clean up. A child is in its parent's ledger, so one change
+ * updates both.
+ */
+final class Workflows {
+  private static final String CLEANUP_SUFFIX = ":cleanup";
+
+  /** The longest id of a child. An id that the ledger derives from it stays below 250. */
+  private static final int MAX_ID = 220;
+
+  private final LedgerState state;
+  private final CurrentEntry entry;
+
+  Workflows(LedgerState state) {
+    this.state = state;
+    this.entry = state.entry;
+  }
+
+  // ---- commands
+
+  /** Returns a held task with its due timers and the entries of the commands. */
+  TaskRow carryOut(TaskRow task, List<StepCommand> commands) {
+    String worker = task.record().award().orElseThrow().worker().peer().value();
+    Steps steps = task.record().steps().withDueTimers(entry.stamp);
+    for (StepCommand command : commands) {
+      if (command instanceof StepCommand.Store it) {
+        Step step = new Step(it.name(), entry.wall(), it.value(), worker);
+        steps = it.name().equals(StepNames.STATE) ? steps.replacing(step) : steps.with(step);
+      } else if (!steps.has(command.entry())) {
+        steps = start(task, steps, command);
+      }
+    }
+    return task.with(steps);
+  }
+
+  private Steps start(TaskRow task, Steps steps, StepCommand command) {
+    if (command instanceof StepCommand.StartTimer it) {
+      Bytes timer = new Started.Timer(entry.steady() + it.millis(), it.note()).toBytes();
+      return steps.plus(new Step(it.entry(), entry.wall(), timer));
+    }
+    String id = StepNames.childId(task.id(), command.name());
+    if (command instanceof StepCommand.RefuseChild it) {
+      return refused(steps, it.name(), new Started.Child(id, it.check(), true), it.why());
+    }
+    StepCommand.StartChild it = (StepCommand.StartChild) command;
+    return isFromOldRun(id, task, it)
+        ? adopt(task.id(), steps, it.name(), new Started.Child(id, it.check(), it.isDetached()))
+        : submit(task, steps, it, freeId(id));
+  }
+
+  /** A handler of data format 4 has submitted its children as tasks without an owner. */
+  private boolean isFromOldRun(String id, TaskRow parent, StepCommand.StartChild child) {
+    if (parent.record().award().orElseThrow().attempt() == 1
+        || !child.name().startsWith(StepNames.RUN)
+        || parent.record().steps().has(StepNames.START + StepNames.RUN + 1)
+        || parent.ties().isContinued()
+        || state.findBrief(id).flatMap(it -> it.ties().owner()).isPresent()) {
+      return false;
+    }
+    return state
+        .findRecord(id)
+        .filter(it -> it.content().mayBeRepeatedBy(child.content()))
+        .isPresent();
+  }
+
+  /** Returns the wanted id or, if another task has that one, a variant of it. */
+  private String freeId(String wanted) {
+    String id = wanted;
+    for (long number = state.order; state.isKnown(id); number++) {
+      id = wanted + "." + number;
+    }
+    return id;
+  }
+
+  private Steps submit(TaskRow parent, Steps steps, StepCommand.StartChild command, String id) {
+    Started.Child child = new Started.Child(id, command.check(), command.isDetached());
+    if (id.length() > MAX_ID) {
+      return refused(
+          steps,
+          command.name(),
+          child,
+          "its id is too long; give its parent or itself a shorter name");
+    }
+    TaskRow task = state.newTask(id, command.content());
+    Optional<String> unknown = state.unknownPredecessor(task);
+    if (unknown.isPresent()) {
+      String why = "it cannot wait for task '%s', which was not submitted before it";
+      return refused(steps, command.name(), child, why.formatted(unknown.get()));
+    }
+    state.accept(task.ownedBy(new Owner(parent.id(), command.name(), false)));
+    String notification = id + ":" + Outcomes.NOTIFY_KIND;
+    command
+        .notification()
+        .filter(any -> !state.isKnown(notification))
+        .map(it -> TaskContent.of(it.readSpec().afterAny(id), it.payload(), it.readTrace()))
+        .ifPresent(it -> state.accept(state.newTask(notification, it)));
+    return started(steps, command.name(), child);
+  }
+
+  private Steps started(Steps steps, String name, Started.Child child) {
+    return steps.with(new Step(StepNames.START + name, entry.wall(), child.toBytes()));
+  }
+
+  private Steps refused(Steps steps, String name, Started.Child child, String why) {
+    String error = "task '%s' was not accepted: %s".formatted(child.id(), why);
+    return started(steps, name, child).plus(Outcomes.failure(name, entry.wall(), error));
+  }
+
+  // ---- children
+
+  /** Makes a task that a handler of data format 4 has waited for a child of that handler's task. */
+  TaskRow adoptAwaited(TaskRow parent, String id) {
+    Steps steps = parent.record().steps();
+    Optional<TaskRecord> child = state.findRecord(id);
+    if (steps.awaits().isEmpty() || child.isEmpty()) {
+      return parent;
+    }
+    Started.Child start = new Started.Child(id, child.get().content().readKind(), false);
+    return parent.with(adopt(parent.id(), steps, steps.awaits().get().step(), start));
+  }
+
+  private Steps adopt(String parent, Steps steps, String name, Started.Child child) {
+    TaskRecord task = state.findRecord(child.id()).orElseThrow();
+    state
+        .find(child.id())
+        .ifPresent(it -> state.replace(it, it.ownedBy(new Owner(parent, name, false))));
+    Steps next = started(steps, name, child);
+    return task.isOpen() ? next : Outcomes.withEnd(next, name, task);
+  }
+
+  /** Tells the parent of a task, and passes a cancel on. Returns the record to keep. */
+  TaskRecord ended(TaskRow task, End end) {
+    TaskRecord ended = task.record().ended(end);
+    task.ties()
+        .owner()
+        .ifPresent(it -> tell(it, ended, steps -> Outcomes.withEnd(steps, it.step(), ended)));
+    if (!isStop(end)) {
+      return ended;
+    }
+    Optional<String> cleanup =
+        Optional.of(task.record()).filter(Workflows::needsCleanup).map(this::cleanUp);
+    childrenOf(task).forEach(child -> leave(child, cleanup.orElse(task.id())));
+    return cleanup
+        .map(
+            id ->
+                task.record()
+                    .stepped(new Step(StepNames.CLEANUP, entry.wall(), Bytes.utf8(id)))
+                    .ended(end))
+        .orElse(ended);
+  }
+
+  /** Lets the parent of a failed task that runs again wait for its new end. */
+  void reopened(TaskRow task) {
+    task.ties()
+        .owner()
+        .ifPresent(
+            it ->
+                tell(
+                    it,
+                    task.record(),
+                    steps -> steps.plus(Outcomes.failure(it.step(), entry.wall(), ""))));
+  }
+
+  /** Changes the history of a parent, unless its handler has acted on a failure of the child. */
+  private void tell(Owner owner, TaskRecord child, UnaryOperator<Steps> change) {
+    Predicate<TaskRow> hasStarted =
+        parent ->
+            parent
+                .record()
+                .steps()
+                .find(StepNames.START + owner.step())
+                .filter(it -> Started.Child.of(it).id().equals(child.id()))
+                .isPresent();
+    state
+        .find(owner.parent())
+        .filter(hasStarted)
+        .filter(it -> !it.record().steps().has(StepNames.FAILED + owner.step()))
+        .ifPresent(it -> state.replace(it, it.informed(change, entry.stamp)));
+  }
+
+  /** Returns the children of a task that may not have completed. */
+  private static List<Started.Child> childrenOf(TaskRow task) {
+    Steps steps = task.record().steps();
+    List<Started.Child> children = new ArrayList<>();
+    if (task.record().award().isPresent()) { // only in data format 4 does a handler wait like this
+      task.waits().tasks().forEach(id -> children.add(new Started.Child(id, "", false)));
+    }
+    for (Step step : steps.finished()) {
+      if (step.name().startsWith(StepNames.EARLIER)) {
+        children.add(
+            new Started.Child(step.name().substring(StepNames.EARLIER.length()), "", false));
+      } else if (Started.Child.isStoredIn(step) && !steps.has(Started.nameOf(step))) {
+        children.add(Started.Child.of(step));
+      }
+    }
+    return children;
+  }
+
+  /** Hands the child of a stopped task over to an heir. The leader cancels it as a chore. */
+  private void leave(Started.Child child, String heir) {
+    state
+        .find(child.id())
+        .ifPresent(
+            task -> {
+              String step = task.ties().owner().map(Owner::step).orElse(StepNames.RUN);
+              boolean isCancelled = task.record().isOpen() && !child.isDetached();
+              state.replace(task, task.ownedBy(new Owner(heir, step, isCancelled)));
+            });
+  }
+
+  // ---- cleaning up
+
+  private static boolean isStop(End end) {
+    return end.status() == Status.CANCELLED || end.status() == Status.EXPIRED;
+  }
+
+  private static boolean needsCleanup(TaskRecord task) {
+    return task.steps().hasBegun()
+        && !task.steps().has(StepNames.CANCEL)
+        && !task.content().readKind().equals(Outcomes.NOTIFY_KIND);
+  }
+
+  /** Submits the task that cleans up after a stopped one, and returns its id. */
+  private String cleanUp(TaskRecord stopped) {
+    String id = freeId(stopped.id() + CLEANUP_SUFFIX);
+    TaskContent content = stopped.content();
+    TaskRow task =
+        state.newTask(
+            id,
+            TaskContent.of(
+                content.readSpec().forCleanup(), content.payload(), content.readTrace()));
+    Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
+    state.accept(task.with(Steps.of(stopped.steps().finished()).plus(cancel)));
+    return id;
+  }
+
+  /**
+   * Cleans up after a task that was stopped in its first step. The ledger learns of that step only
+   * from the late report of the run, which saves every other workflow one commit.
+   */
+  void reportedLate(String id, long token) {
+    state
+        .ended
+        .find(id)
+        .filter(it -> isStop(it.end().orElseThrow()) && it.content().hasPayload())
+        .filter(it -> it.award().filter(award -> award.token() == token).isPresent())
+        .filter(it -> !it.steps().has(StepNames.CLEANUP) && !it.steps().has(StepNames.CANCEL))
+        .filter(any -> !state.isKnown(id + CLEANUP_SUFFIX))
+        .ifPresent(it -> cleanUp(it.withData(it.content().payload(), Steps.NONE)));
+  }
+
+  // ---- continuing as new
+
+  /** Returns a task with a new payload, and with only those entries that are still needed. */
+  TaskRow continued(TaskRow task, Continuation next) {
+    Steps old = task.record().steps();
+    List<Step> kept = new ArrayList<>(Signals.left(old, next.lastTaken()));
+    old.finished().stream().filter(it -> isKept(it.name())).forEach(kept::add);
+    childrenOf(task).stream()
+        .filter(it -> !it.isDetached())
+        .map(Started.Child::id)
+        .filter(id -> state.findBrief(id).filter(it -> it.record().isOpen()).isPresent())
+        .forEach(id -> kept.add(new Step(StepNames.EARLIER + id, entry.wall(), Bytes.EMPTY)));
+    TaskRecord fresh =
+        task.record()
+            .waiting(TaskRecord.Award.State.SUSPENDED, TaskRecord.Tries.NONE)
+            .withData(next.payload(), Steps.of(kept));
+    return task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+  }
+
+  private static boolean isKept(String name) {
+    return name.equals(StepNames.STATE)
+        || name.startsWith(StepNames.AFTER)
+        || name.startsWith(StepNames.ENDED + StepNames.AFTER);
+  }
+}

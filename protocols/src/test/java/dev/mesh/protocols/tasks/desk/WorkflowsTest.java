@@ -1,0 +1,356 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
+import static dev.mesh.protocols.tasks.desk.DeskFixture.B;
+import static dev.mesh.protocols.tasks.desk.DeskFixture.spec;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.Orders.AwardId;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.state.TaskRow;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** What the ledger does for workflows: children, timers, queued signals, cancels, fresh starts. */
+class WorkflowsTest {
+  private static final StepCommand CHARGE = new StepCommand.Store("charge", Bytes.utf8("paid"));
+
+  private final DeskFixture desk = new DeskFixture(DeskFixture.settings(100 << 20));
+
+  private AwardedTask start(String id) {
+    return start(id, spec());
+  }
+
+  private AwardedTask start(String id, SpecBuilder spec) {
+    desk.offer(A, 10);
+    desk.submit(id, spec.build(), "input");
+    return desk.award(A);
+  }
+
+  private static StepCommand child(String name, String kind, boolean isDetached) {
+    TaskContent content = TaskContent.of(spec().kind(kind).build(), Bytes.utf8("of " + name));
+    return new StepCommand.StartChild(name, kind, isDetached, content, Optional.empty());
+  }
+
+  private void await(AwardedTask run, String entries, StepCommand... commands) {
+    desk.end(
+        A, run, Outcome.SUSPENDED, Wait.forAny(List.of(entries.split(" "))).toBytes(), commands);
+  }
+
+  private void queue(String id, String signalId, String value) {
+    desk.call(
+        new Call.Signal(desk.nextCall(), id, "add", Optional.of(signalId), Bytes.utf8(value)));
+  }
+
+  private void cancel(String id) {
+    desk.call(new Call.Cancel(desk.nextCall(), id));
+  }
+
+  private static String value(AwardedTask run, String entry) {
+    return Steps.of(run.steps()).find(entry).orElseThrow().result().asUtf8();
+  }
+
+  private static List<String> names(AwardedTask run) {
+    return run.steps().stream().map(Step::name).toList();
+  }
+
+  // ---- children
+
+  @Test
+  void aParentGetsItsOwnCopyOfAChildsFailure() {
+    await(start("p"), "run:1", child("run:1", "work", false));
+    AwardedTask child = desk.award(A);
+    desk.restart();
+    desk.offer(A, 0);
+    desk.end(A, child, Outcome.PERMANENT_FAILURE, "declined");
+    desk.pass(2 * DeskFixture.SETTINGS.failedRetentionMillis());
+
+    desk.offer(A, 1);
+
+    assertEquals(
+        "task 'p:1' has ended as failed (declined); retry that task first",
+        value(desk.award(A), "ended:run:1"));
+  }
+
+  @Test
+  void aChildDoesNotTakeTheIdOfAnUnrelatedTask() {
+    desk.end(A, start("p:1"), Outcome.SUCCESS, "unrelated");
+    await(start("p"), "run:1", child("run:1", "work", false));
+    AwardedTask child = desk.award(A);
+
+    desk.end(A, child, Outcome.SUCCESS, "mine");
+
+    assertEquals("p:1.2", child.id());
+    assertEquals("mine", value(desk.award(A), "run:1"));
+  }
+
+  @Test
+  void aRetriedParentWaitsForItsRetriedChild() {
+    await(start("p"), "run:1", child("run:1", "work", false));
+    desk.end(A, desk.award(A), Outcome.PERMANENT_FAILURE, "declined");
+    desk.end(A, desk.award(A), Outcome.FAILURE, "its child has failed");
+    desk.retry("p:1");
+    AwardedTask child = desk.award(A);
+    desk.retry("p");
+    await(desk.award(A), "run:1");
+    assertEquals("its handler waits for task 'p:1' to end", desk.view("p").why().orElseThrow());
+
+    desk.end(A, child, Outcome.SUCCESS, "paid");
+
+    assertEquals("paid", value(desk.award(A), "run:1"));
+  }
+
+  @Test
+  void adoptsTheChildThatAnOldHandlerHasSubmittedItself() {
+    AwardedTask first = start("p", spec().retries(1));
+    desk.submit("p:1", spec().build(), "of run:1");
+    desk.end(A, desk.award(A), Outcome.SUCCESS, "paid once");
+    desk.end(A, first, Outcome.FAILURE, "lost");
+    desk.pass(1_000);
+
+    await(desk.award(A), "run:1", child("run:1", "work", false));
+
+    assertEquals("paid once", value(desk.award(A), "run:1"));
+  }
+
+  @Test
+  void aTaskGetsTheResultsOfItsPredecessors() {
+    desk.end(A, start("early"), Outcome.SUCCESS, "one");
+    AwardedTask late = start("late");
+    AwardedTask broken = start("broken");
+    desk.submitAfterAny("t", "early", "late", "broken");
+    desk.end(A, late, Outcome.SUCCESS, "two");
+    desk.end(A, broken, Outcome.FAILURE, "no");
+
+    AwardedTask run = desk.award(A);
+
+    assertEquals("one", value(run, "after:early"));
+    assertEquals("two", value(run, "after:late"));
+    assertEquals("task 'broken' did not complete", value(run, "ended:after:broken"));
+  }
+
+  // ---- timers and signals
+
+  @Test
+  void aSignalThatComesAfterATimerIsBehindItAlthoughNoWorkerWasFree() {
+    await(start("t"), "signal:add timer:late", new StepCommand.StartTimer("timer:late", 5_000, ""));
+    desk.offer(A, 0);
+    desk.pass(5_000);
+    queue("t", "s1", "apple");
+    desk.restart();
+
+    desk.offer(A, 1);
+
+    assertEquals(
+        List.of("start:timer:late", "timer:late", "sent:add:s1", "signal:add"),
+        names(desk.award(A)));
+  }
+
+  @Test
+  void aTimerRunsFromItsStartAndNotFromTheWait() {
+    AwardedTask run = start("t");
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.StartTimer("timer:late", 900, ""));
+    desk.pass(500);
+    await(run, "timer:late");
+    desk.pass(399);
+    assertNull(desk.orders.get(A.peer()));
+    desk.pass(1);
+    assertEquals("", value(desk.award(A), "timer:late"));
+  }
+
+  @Test
+  void queuesSignalsInOrderAndEachOnce() {
+    AwardedTask run = start("t");
+    queue("t", "s1", "apple");
+    queue("t", "s2", "pear");
+    queue("t", "s1", "apple");
+    queue("t", "s2", "plum");
+    assertEquals(Answer.Reason.CONFLICT, ((Answer.Refused) desk.answers.get(0)).reason());
+
+    await(run, "signal:add");
+
+    AwardedTask next = desk.award(A);
+    assertEquals(List.of("sent:add:s1", "signal:add", "sent:add:s2", "signal:add:2"), names(next));
+    assertEquals("pear", value(next, "signal:add:2"));
+  }
+
+  // ---- continuing as new
+
+  @Test
+  void aFreshStartKeepsTheStateAndTheSignalsThatWereNotTaken() {
+    AwardedTask run = start("t");
+    desk.end(
+        A,
+        run,
+        Outcome.STEP,
+        Bytes.EMPTY,
+        new StepCommand.Store("large", Bytes.wrap(new byte[5_000])));
+    desk.checkpoint();
+    queue("t", "s1", "apple");
+    queue("t", "s2", "pear");
+    Bytes next = new Continuation(Bytes.utf8("second"), List.of("signal:add")).toBytes();
+
+    desk.end(A, run, Outcome.CONTINUED, next, new StepCommand.Store("state:", Bytes.utf8("1")));
+
+    AwardedTask fresh = desk.award(A);
+    assertEquals("second", fresh.content().payload().asUtf8());
+    assertEquals(List.of("signal:add", "sent:add:s1", "sent:add:s2", "state:"), names(fresh));
+    assertEquals("pear", value(fresh, "signal:add"));
+    desk.restart();
+    assertEquals(0, desk.disk.size(Table.DATA));
+  }
+
+  // ---- cancels
+
+  @Test
+  void aCancelReachesTheAttachedChildrenAndStartsACleanup() {
+    await(
+        start("p"),
+        "child:a",
+        CHARGE,
+        child("child:a", "other", false),
+        child("child:b", "other", true));
+
+    cancel("p");
+
+    AwardedTask cleanup = desk.award(A);
+    assertEquals("p:cleanup", cleanup.id());
+    assertEquals("input", cleanup.content().payload().asUtf8());
+    assertEquals("paid", value(cleanup, "charge"));
+    assertEquals("p", value(cleanup, "cancel:"));
+    assertEquals(Phase.CANCELLED, desk.view("p").phase());
+    assertEquals(Phase.CANCELLED, desk.view("p:a").phase());
+    assertEquals(Phase.QUEUED, desk.view("p:b").phase());
+    assertTrue(desk.view("p:cleanup").record().steps().hasOutcome("child:a"));
+  }
+
+  @Test
+  void aCancelStopsARunningChildFromBeforeAFreshStart() {
+    AwardedTask parent = start("p");
+    desk.end(A, parent, Outcome.STEP, Bytes.EMPTY, child("child:a", "work", false));
+    AwardedTask child = desk.award(A);
+    desk.end(A, parent, Outcome.CONTINUED, new Continuation(Bytes.EMPTY, List.of()).toBytes());
+
+    cancel("p");
+
+    assertTrue(desk.orders.get(A.peer()).revoked().contains(new AwardId("p:a", child.token())));
+  }
+
+  @Test
+  void aTaskWithoutStepsAndACleanupGetNoCleanup() {
+    start("plain");
+    cancel("plain");
+    await(start("t"), "signal:go", CHARGE);
+    cancel("t");
+    cancel("t:cleanup");
+    assertEquals(0, desk.state.kinds().openTasks());
+  }
+
+  @Test
+  void aTaskThatIsCancelledInItsFirstStepGetsOneCleanup() {
+    AwardedTask run = start("t");
+    cancel("t");
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.BEGUN);
+    assertEquals("t", value(desk.award(A), "cancel:"));
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.BEGUN);
+    assertEquals(1, desk.state.kinds().openTasks());
+  }
+
+  // ---- other workers, and attempts
+
+  @Test
+  void aTaskThatOnePeerCannotRunGoesToAnotherAndFailsAtTheLast() {
+    AwardedTask run = start("t", spec().retries(3));
+    desk.offer(B, 1);
+    desk.end(A, run, Outcome.WRONG_VERSION, "left out 'check'");
+    AwardedTask second = desk.award(B);
+    assertEquals(0, desk.view("t").record().tries().failures());
+
+    desk.end(B, second, Outcome.WRONG_VERSION, "left out 'check'");
+
+    assertEquals(Phase.FAILED, desk.view("t").phase());
+  }
+
+  @Test
+  void aPeerThatCouldNotRunATaskTriesAgainWhileAnotherIsAway() {
+    desk.end(A, start("t"), Outcome.WRONG_VERSION, "left out 'check'");
+    assertEquals(
+        "it waits for a worker with other code than a: left out 'check'",
+        desk.view("t").why().orElseThrow());
+    for (int round = 0; round < 6; round++) {
+      desk.pass(TaskRow.Unfit.MILLIS);
+      desk.end(A, desk.award(A), Outcome.WRONG_VERSION, "left out 'check'");
+    }
+    assertEquals(Phase.FAILED, desk.view("t").phase());
+  }
+
+  @Test
+  void anAttemptThatTakesTooLongIsStoppedAndRetriedAfterItsOwnBackoff() {
+    AwardedTask run = start("t", spec().retries(1).timeout(3_000).backoff(Duration.ofSeconds(8)));
+    desk.runs(A, run, true);
+    desk.pass(2_999);
+    assertEquals(Phase.RUNNING, desk.view("t").phase());
+    desk.pass(1);
+    assertEquals(List.of(new AwardId("t", run.token())), desk.orders.get(A.peer()).revoked());
+    desk.pass(3_999);
+    assertNull(desk.orders.get(A.peer()));
+    desk.pass(1);
+    assertEquals(2, desk.award(A).attempt());
+  }
+
+  // ---- large histories
+
+  @Test
+  void aLargeHistoryComesInPagesAndAFullOneFailsItsTask() {
+    AwardedTask run = start("t");
+    Bytes value = Bytes.wrap(new byte[Steps.MAX_VALUE_BYTES - 100]);
+    for (int i = 0; i < 16; i++) {
+      desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.Store("s" + i, value));
+    }
+    desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), 14));
+    Answer.History page = (Answer.History) desk.answers.get(0);
+    assertEquals(List.of("s14"), page.steps().stream().map(Step::name).toList());
+    assertTrue(page.isCut());
+
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.Store("too-much", value));
+
+    String error = desk.view("t").record().end().orElseThrow().output().asUtf8();
+    assertTrue(error.startsWith("the history is full at 'too-much'"), error);
+  }
+
+  @Test
+  void aParentWaitsWhileItsChildHasNoRoomOnTheDisk() {
+    DeskFixture small = new DeskFixture();
+    small.offer(A, 1);
+    small.submit("p");
+    TaskContent large = TaskContent.of(spec().build(), Bytes.wrap(new byte[100_000]));
+
+    small.end(
+        A,
+        small.award(A),
+        Outcome.STEP,
+        Bytes.EMPTY,
+        CHARGE,
+        new StepCommand.StartChild("run:1", "work", false, large, Optional.empty()));
+
+    assertTrue(small.view("p").why().orElseThrow().contains("room on the disk"));
+    small.pass(1_000);
+    assertEquals(List.of("charge"), names(small.award(A)));
+  }
+}

@@ -1,0 +1,45 @@
+package dev.mesh.task;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.steps.WrongVersion;
+import java.lang.reflect.Type;
+
+/** A place where handlers run: a peer, a worker outside the mesh, or a test. */
+public interface HandlerRegistry {
+  /**
+   * Registers the handler of a kind, so that tasks of that kind run here from now on. Replaces any
+   * earlier handler of that kind.
+   *
+   * @throws InvalidTaskException if {@code kind} is not a valid name
+   */
+  void handle(String kind, TaskHandler handler);
+
+  /**
+   * Registers a handler for payloads that are objects, see {@link Task#of(String, Object)}. A task
+   * with any other payload is offered to the other workers, see {@link WrongVersion}.
+   */
+  default <T> void handle(String kind, Class<T> type, TypedHandler<T> handler) {
+    handle(kind, untyped(type, handler));
+  }
+
+  /** Registers a handler for payloads of a generic type, such as a list of records. */
+  default <T> void handle(String kind, TypeReference<T> type, TypedHandler<T> handler) {
+    handle(kind, untyped(type.getType(), handler));
+  }
+
+  private static <T> TaskHandler untyped(Type type, TypedHandler<T> handler) {
+    return context -> {
+      T payload;
+      try {
+        payload = JsonValues.readAs(Bytes.wrap(context.payload()), type);
+      } catch (IllegalArgumentException e) {
+        throw new WrongVersion(e.getMessage());
+      }
+      return handler
+          .handle(new TypedHandler.Input<>(payload, context))
+          .thenApply(result -> JsonValues.write(result).toArray());
+    };
+  }
+}

@@ -1,0 +1,37 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import java.util.Map;
+
+/** Something that a handler can wait for. Its outcome is an entry of the history. */
+sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, StepWork {
+  /** Returns the name of the entry with the result. */
+  String entry();
+
+  /** A timer, a child or a predecessor. The ledger writes its outcome. */
+  record Event(String entry) implements Awaitable {}
+
+  /** The next signal of a name. It gets its number when the handler takes it. */
+  final class Signal implements Awaitable {
+    private final String name;
+
+    /** How many signals of each name the run has taken. */
+    private final Map<String, Integer> taken;
+
+    private int number;
+
+    Signal(String name, Map<String, Integer> taken) {
+      this.name = name;
+      this.taken = taken;
+    }
+
+    @Override
+    public String entry() {
+      return StepNames.signal(name, number > 0 ? number : taken.getOrDefault(name, 0) + 1);
+    }
+
+    void take() {
+      number = number > 0 ? number : taken.merge(name, 1, Integer::sum);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package dev.mesh.task.replay;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.task.Task;
+import java.io.IOException;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
+
+/** Lets a later run recognize a child, see {@link Started.Child}. */
+final class ChildChecks {
+  /** The kind under which the ledger keeps a task with an agreement. */
+  private static final String AGREE = "agree";
+
+  private static final ObjectMapper SORTED =
+      JsonMapper.builder()
+          .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .build();
+
+  private ChildChecks() {}
+
+  /** Returns the check of a child without a name: its kind, and a hash of its payload. */
+  static String ofContent(Task child) {
+    byte[] payload = sorted(child.payload().toArray());
+    return "%s/%08x%08x"
+        .formatted(child.kind(), sum(new CRC32(), payload), sum(new CRC32C(), payload));
+  }
+
+  /** Sorts the fields of JSON, because the order of a map's entries may differ between JVMs. */
+  private static byte[] sorted(byte[] payload) {
+    try {
+      return SORTED.writeValueAsBytes(SORTED.readValue(payload, Object.class));
+    } catch (IOException noJson) {
+      return payload;
+    }
+  }
+
+  private static long sum(Checksum checksum, byte[] bytes) {
+    checksum.update(bytes);
+    return checksum.getValue();
+  }
+
+  /** Returns whether a request is the child that an earlier run has started. */
+  static boolean matches(StepRequest.Child asked, Started.Child stored) {
+    Task task = asked.task();
+    // A child that a handler of data format 4 has started is known only by its kind.
+    String kind = task.peer().agreement().isPresent() ? AGREE : task.kind();
+    return stored.check().equals(asked.check()) || stored.check().equals(kind);
+  }
+
+  /** Says how the stored child differs from the request. */
+  static String difference(StepRequest.Child asked, Started.Child stored) {
+    String kind = stored.check().split("/", 2)[0];
+    return kind.equals(asked.task().kind()) ? "another payload" : "the kind '" + kind + "'";
+  }
+}

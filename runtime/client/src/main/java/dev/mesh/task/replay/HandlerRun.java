@@ -1,0 +1,238 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.WrongVersion;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * One run of a handler, and the context that the handler gets. Thread-safe.
+ *
+ * <p>Where to find each rule:
+ *
+ * <ul>
+ *   <li>which entries each call has: {@link StepCalls};
+ *   <li>changed code, cancels and waits: {@link Flow};
+ *   <li>parallel steps and their retries: {@link StepRunner};
+ *   <li>failures that the handler catches: {@link StoredFailures};
+ *   <li>how the run ends: {@link #run}.
+ * </ul>
+ */
+public final class HandlerRun extends StepCalls implements TaskContext {
+  private static final List<StepRequest> BEGUN = List.of(new StepRequest.Plain(StepCommand.BEGUN));
+
+  private final RunHost host;
+
+  /** The thread inside {@link #run}. Guarded by this run. */
+  private Optional<Thread> thread = Optional.empty();
+
+  /** The task that this one cleans up after, or else this task. */
+  private volatile String id;
+
+  private volatile boolean isCleanup;
+
+  public HandlerRun(RunInput task, RunHost host) {
+    super(task, host);
+    this.host = host;
+    this.id = task.id();
+  }
+
+  /** Calls the handler on this thread, and waits for its stage. */
+  public RunOutput run(TaskHandler handler) {
+    enter();
+    try {
+      failures.loadClassesWith(
+          Objects.requireNonNullElse(
+              Thread.currentThread().getContextClassLoader(), handler.getClass().getClassLoader()));
+      return report(Outcome.SUCCESS, resultOf(handler));
+    } catch (Throwable failure) {
+      return report(StoredFailures.unwrap(failure));
+    } finally {
+      steps.close();
+      leave();
+    }
+  }
+
+  private Bytes resultOf(TaskHandler handler) throws Throwable {
+    if (!task.history().equals(HistoryPage.EMPTY)) {
+      Optional<RunHistory.Entry> cancel = call(() -> history.find(StepNames.CANCEL));
+      id = cancel.map(it -> it.value().asUtf8()).orElse(id);
+      isCleanup = cancel.isPresent();
+    }
+    end.checkGoesOn();
+    byte[] value = await(handler.handle(this));
+    if (value == null) {
+      throw new PermanentFailure(
+          "the handler of kind '%s' returned null as its result".formatted(kind()));
+    } else if (value.length > task.maxResult()) {
+      throw new PermanentFailure(RunTexts.tooLarge(value.length, task.maxResult()));
+    }
+    return end.decision().isPresent() ? Bytes.EMPTY : call(() -> flow.complete(Bytes.wrap(value)));
+  }
+
+  private byte[] await(CompletionStage<byte[]> stage) throws Throwable {
+    if (stage == null) {
+      throw new PermanentFailure(
+          "the handler of kind '%s' returned null in place of a stage".formatted(kind()));
+    }
+    CountDownLatch ended = new CountDownLatch(1);
+    AtomicReference<byte[]> result = new AtomicReference<>();
+    AtomicReference<Throwable> error = new AtomicReference<>();
+    stage.whenComplete(
+        (value, failure) -> {
+          result.set(value);
+          error.set(failure);
+          ended.countDown();
+        });
+    if (ended.getCount() > 0) {
+      ended.await();
+    }
+    if (error.get() != null) {
+      throw error.get();
+    }
+    return result.get();
+  }
+
+  private RunOutput report(Throwable failure) {
+    if (failure instanceof Cancelled && isCleanup) {
+      try {
+        return report(Outcome.SUCCESS, call(() -> flow.complete(Bytes.EMPTY)));
+      } catch (Throwable other) {
+        return fail(other);
+      }
+    }
+    return fail(failure);
+  }
+
+  private RunOutput fail(Throwable failure) {
+    boolean isFinal =
+        failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
+    boolean isWrongVersion = failure instanceof WrongVersion;
+    String error =
+        isFinal || isWrongVersion ? String.valueOf(failure.getMessage()) : host.describe(failure);
+    Outcome outcome =
+        isFinal || failures.comesAgain(failure) ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
+    return report(
+        isWrongVersion ? Outcome.WRONG_VERSION : outcome, Bytes.utf8(RunTexts.shortenError(error)));
+  }
+
+  /** Returns the report of an end, unless one of the handler's calls has decided another end. */
+  private RunOutput report(Outcome ownOutcome, Bytes ownOutput) {
+    Outcome outcome = end.decision().map(RunEnd.Decision::outcome).orElse(ownOutcome);
+    Bytes output = end.decision().map(RunEnd.Decision::output).orElse(ownOutput);
+    Thread.interrupted(); // an interrupt that the handler has left must not cut the report short
+    if (end.isStopped() || outcome == Outcome.STEP) {
+      return stoppedReport();
+    } else if (!caller.compareAndSet(null, Thread.currentThread())) {
+      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(OVERLAP), List.of());
+    }
+    try {
+      if (end.decision().isEmpty()) {
+        steps.drain();
+      }
+      List<StepRequest> requests = history.takeUnsent(output.length());
+      boolean isUnknown = requests.isEmpty() && flow.hasUnknownStep();
+      return end.isStopped()
+          ? stoppedReport()
+          : new RunOutput(outcome, output, isUnknown ? BEGUN : requests);
+    } catch (InterruptedException | CancellationException over) {
+      return stoppedReport();
+    }
+  }
+
+  /** Returns the report of a run that was stopped. Any thread may call this at any time. */
+  public RunOutput stoppedReport() {
+    return new RunOutput(Outcome.STEP, Bytes.EMPTY, flow.hasUnknownStep() ? BEGUN : List.of());
+  }
+
+  // ---- for the worker
+
+  /** Interrupts the handler, because its result is no longer wanted. */
+  public synchronized void stop() {
+    end.stop();
+    steps.close();
+    thread.ifPresent(Thread::interrupt);
+  }
+
+  public boolean isStopped() {
+    return end.isStopped();
+  }
+
+  /** Returns the thread that runs the handler now. */
+  public synchronized Optional<Thread> thread() {
+    return thread;
+  }
+
+  private synchronized void enter() {
+    thread = Optional.of(Thread.currentThread());
+  }
+
+  /** Frees the thread. Clears an interrupt that was meant for this run. */
+  private synchronized void leave() {
+    thread = Optional.empty();
+    Thread.interrupted();
+  }
+
+  // ---- the handler's context
+
+  @Override
+  public String id() {
+    return id;
+  }
+
+  @Override
+  public String kind() {
+    return task.kind();
+  }
+
+  @Override
+  public byte[] payload() {
+    return task.payload().toArray();
+  }
+
+  @Override
+  public int attempt() {
+    return task.attempt();
+  }
+
+  @Override
+  public long token() {
+    return task.token();
+  }
+
+  @Override
+  public Optional<Instant> deadline() {
+    return task.deadline();
+  }
+
+  @Override
+  public void progress(String note) {
+    host.progress(RunTexts.shortenProgress(note));
+  }
+
+  @Override
+  public void print(String text) {
+    host.print(text);
+  }
+
+  @Override
+  public boolean cancelled() {
+    // A clean-up step must not take the cancel for its own, so only the code between steps sees it.
+    boolean isBetweenSteps = caller.get() == null && !steps.isOnStepThread();
+    return end.isStopped() || (isCleanup && isBetweenSteps && flow.hasReachedCancel());
+  }
+}

@@ -1,0 +1,13 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.tasks.ledger.Steps;
+import java.util.List;
+
+/**
+ * Consecutive entries of a task's history.
+ *
+ * @param isCut whether more entries follow
+ */
+public record HistoryPage(List<Steps.Step> entries, boolean isCut) {
+  public static final HistoryPage EMPTY = new HistoryPage(List.of(), false);
+}

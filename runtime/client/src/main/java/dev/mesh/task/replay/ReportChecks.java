@@ -1,0 +1,122 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Checks the report of a program outside the mesh, so that it cannot write the entries of the
+ * ledger or of senders. Each check throws an {@link InvalidTaskException}.
+ */
+public final class ReportChecks {
+  private static final int MAX_BYTES = Steps.MAX_VALUE_BYTES + 8 * 1024;
+  private static final int MAX_NOTE = 200;
+  private static final long MAX_MILLIS = Duration.ofDays(365_000).toMillis();
+  private static final Pattern ENTRY = Pattern.compile("[A-Za-z0-9._:-]{1,270}");
+  private static final Pattern CHECK = Pattern.compile("[A-Za-z0-9._/-]{1,120}");
+
+  private ReportChecks() {}
+
+  /** Returns the report with its error cut to the usual length, if it is valid. */
+  public static RunOutput check(RunOutput report) {
+    boolean isError = report.outcome().isFailure() || report.outcome() == Outcome.WRONG_VERSION;
+    RunOutput brief =
+        isError
+            ? new RunOutput(
+                report.outcome(),
+                Bytes.utf8(RunTexts.shortenError(report.output().asUtf8())),
+                report.requests())
+            : report;
+    checkParts(brief);
+    return brief;
+  }
+
+  private static void checkParts(RunOutput report) {
+    report.requests().forEach(ReportChecks::check);
+    int bytes =
+        report.output().length() + report.requests().stream().mapToInt(StepRequest::bytes).sum();
+    require(
+        bytes <= MAX_BYTES,
+        "the report has about %d bytes, more than %d; send its steps in several requests",
+        bytes,
+        MAX_BYTES);
+    if (report.outcome() == Outcome.SUSPENDED) {
+      List<String> entries = Wait.fromBytes(report.output()).entries();
+      require(
+          entries.size() <= Wait.MAX_ENTRIES,
+          "the run waits for %d entries; name at most %d",
+          entries.size(),
+          Wait.MAX_ENTRIES);
+      entries.forEach(it -> checkName(it, isEvent(it), "a signal, a timer or a child"));
+    } else if (report.outcome() == Outcome.CONTINUED) {
+      Continuation.fromBytes(report.output())
+          .lastTaken()
+          .forEach(it -> checkName(it, it.startsWith(StepNames.SIGNAL), "a signal"));
+    }
+  }
+
+  private static boolean isEvent(String entry) {
+    return entry.startsWith(StepNames.SIGNAL)
+        || StepNames.isTimer(entry)
+        || StepNames.isChild(entry);
+  }
+
+  private static void check(StepRequest request) {
+    if (request instanceof StepRequest.Child it) {
+      checkName(it.name(), StepNames.isChild(it.name()), "a child, such as child:pay or run:1");
+      Task.checkStep(it.name().substring(it.name().indexOf(':') + 1));
+      require(
+          CHECK.matcher(it.check()).matches(),
+          "the check of '%s' is not 1 to 120 letters, digits, '.', '_', '/' or '-'",
+          it.name());
+    } else if (((StepRequest.Plain) request).command() instanceof StepCommand.StartTimer it) {
+      checkName(it.name(), StepNames.isTimer(it.name()), "a timer, such as timer:late or sleep:1");
+      require(
+          it.millis() >= 0 && it.millis() <= MAX_MILLIS,
+          "timer '%s' takes %d ms; choose 0 to 1,000 years",
+          it.name(),
+          it.millis());
+      require(
+          it.note().length() <= MAX_NOTE,
+          "the note of timer '%s' has %d characters; shorten it to %d",
+          it.name(),
+          it.note().length(),
+          MAX_NOTE);
+    } else {
+      StepCommand.Store it = (StepCommand.Store) ((StepRequest.Plain) request).command();
+      checkName(
+          it.name(), StepNames.isStoredByHandler(it.name()), "an entry that a handler may store");
+      int max = it.name().equals(StepNames.STATE) ? Steps.MAX_STATE_BYTES : Steps.MAX_VALUE_BYTES;
+      require(
+          it.value().length() <= max,
+          "'%s' has %d bytes, more than %d; store it elsewhere and return its name",
+          it.name(),
+          it.value().length(),
+          max);
+    }
+  }
+
+  private static void checkName(String name, boolean isOfKind, String kind) {
+    require(
+        isOfKind && ENTRY.matcher(name).matches(),
+        "'%s' is not the name of %s; see the manual's table of entries",
+        RunTexts.shortenProgress(name),
+        kind);
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod")
+  private static void require(boolean holds, String message, Object... values) {
+    if (!holds) {
+      throw new InvalidTaskException(message.formatted(values));
+    }
+  }
+}

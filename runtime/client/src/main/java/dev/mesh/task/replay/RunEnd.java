@@ -1,0 +1,80 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.task.PermanentFailure;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+
+/**
+ * The end of a run that was decided inside a call of its handler. Whatever the handler catches, all
+ * its later calls fail, and this end counts. Thread-safe.
+ */
+final class RunEnd {
+  /** Takes the handler's thread out of the handler. */
+  private static final class Left extends Error {
+    private static final long serialVersionUID = 1L;
+
+    Left(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  /**
+   * The decided end.
+   *
+   * @param thread the thread whose call has decided it
+   */
+  record Decision(Outcome outcome, Bytes output, Thread thread) {}
+
+  private volatile Optional<Decision> decision = Optional.empty();
+  private volatile boolean isStopped;
+
+  Optional<Decision> decision() {
+    return decision;
+  }
+
+  /** Notes that the result of the run is no longer wanted. */
+  void stop() {
+    isStopped = true;
+  }
+
+  boolean isStopped() {
+    return isStopped;
+  }
+
+  /** Ends the run without an error of the handler, and returns what to throw. */
+  synchronized Error leave(Outcome outcome, Bytes output) {
+    if (decision.isEmpty()) {
+      decision = Optional.of(new Decision(outcome, output, Thread.currentThread()));
+    }
+    return left();
+  }
+
+  Error wrongVersion(String why) {
+    return leave(Outcome.WRONG_VERSION, Bytes.utf8(RunTexts.shortenError(why)));
+  }
+
+  /** Fails the task for good because the handler does what cannot work. Returns what to throw. */
+  synchronized PermanentFailure refuse(String why) {
+    if (decision.filter(it -> it.outcome() == Outcome.PERMANENT_FAILURE).isEmpty()) {
+      decision =
+          Optional.of(
+              new Decision(Outcome.PERMANENT_FAILURE, Bytes.utf8(why), Thread.currentThread()));
+    }
+    return new PermanentFailure(why);
+  }
+
+  private Error left() {
+    return new Left("this run of the handler has ended; do not catch this error");
+  }
+
+  /** Throws if the run has ended. */
+  void checkGoesOn() {
+    if (isStopped) {
+      throw new CancellationException("the result of the task is no longer wanted");
+    } else if (decision.isPresent()) {
+      throw left();
+    }
+  }
+}

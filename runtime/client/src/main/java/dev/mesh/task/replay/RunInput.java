@@ -1,0 +1,21 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * A task that a worker holds.
+ *
+ * @param history the beginning of its history
+ * @param maxResult the maximum size of a result, in bytes
+ */
+public record RunInput(
+    String id,
+    String kind,
+    Bytes payload,
+    int attempt,
+    long token,
+    Optional<Instant> deadline,
+    HistoryPage history,
+    int maxResult) {}

@@ -1,0 +1,31 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.task.TaskClaims;
+import dev.mesh.task.TaskView;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** The claims of a peer, with the calls that a program needs for durable steps. */
+public interface StepClaims extends TaskClaims {
+  /** A claimed task with the beginning of its history. */
+  record Run(Claimed task, HistoryPage history) {}
+
+  /**
+   * Asks for waiting tasks, like {@link #claim(Claim, CompletionStage)}.
+   *
+   * @param abandoned empty if it cannot be known whether the program has gone
+   */
+  CompletionStage<List<Run>> claimRuns(Claim claim, Optional<CompletionStage<?>> abandoned);
+
+  /**
+   * Records the end of a run, or only its requests. Fails with {@code CONFLICT} if the run is over,
+   * and with {@code INVALID} if a name or a size breaks the rules of histories.
+   *
+   * @return the task after a result or a failure; empty after steps, a wait or a continuation
+   */
+  CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report);
+
+  /** Reads the history from a position on. Fails with {@code CONFLICT} if the run is over. */
+  CompletionStage<HistoryPage> read(String id, long token, int from);
+}

@@ -1,0 +1,20 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.task.Task;
+
+/** What a handler adds to its history. A peer converts a child to a {@link StepCommand}, too. */
+public sealed interface StepRequest {
+  /** A {@link StepCommand.Store} or a {@link StepCommand.StartTimer}. */
+  record Plain(StepCommand command) implements StepRequest {}
+
+  /** A child, see {@link StepCommand.StartChild}. The id of the task is ignored. */
+  record Child(String name, String check, boolean isDetached, Task task) implements StepRequest {}
+
+  /** Returns the approximate size in a message. */
+  default int bytes() {
+    return this instanceof Child it
+        ? 2 * StepCommand.START_BYTES + it.task().payload().length()
+        : ((Plain) this).command().bytes();
+  }
+}

@@ -1,0 +1,231 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.replay.StepWork.State;
+import dev.mesh.task.steps.WrongVersion;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Runs the steps of one run, and retries them. Other threads only do the work of parallel steps:
+ * the thread that waits for an outcome makes all decisions, and writes all entries.
+ */
+final class StepRunner {
+  /** The most steps of one run that work at the same time. */
+  private static final int MAX_PARALLEL = 32;
+
+  /** The end of a step's work: a result, or else a failure. */
+  private record Done(StepWork step, Optional<Bytes> result, Optional<Throwable> failure) {}
+
+  private final RunHistory history;
+  private final RunHost host;
+  private final List<StepWork> all = new ArrayList<>();
+  private final Deque<StepWork> queued = new ArrayDeque<>();
+  private final List<StepWork> paused = new ArrayList<>();
+  private final Set<StepWork> running = new HashSet<>();
+  private final BlockingQueue<Done> done = new LinkedBlockingQueue<>();
+
+  /** The threads that do parallel work now. Guarded by this runner. */
+  private final Set<Thread> threads = new HashSet<>();
+
+  private volatile boolean isClosed;
+
+  StepRunner(RunHistory history, RunHost host) {
+    this.history = history;
+    this.host = host;
+  }
+
+  /** Returns the steps of this run, in the order of their starts. */
+  List<StepWork> all() {
+    return all;
+  }
+
+  void add(StepWork step) {
+    all.add(step);
+    history.replay(step.name);
+    while (history.has(StepNames.START + step.retryTimer(step.retried + 1))) {
+      history.replay(step.retryTimer(++step.retried));
+    }
+    want(step);
+  }
+
+  boolean hasEnded(StepWork step) {
+    return step.failure.isPresent()
+        || history.has(step.name)
+        || history.has(StepNames.FAILED + step.name);
+  }
+
+  /** Lets a step run, unless it has ended. */
+  void want(StepWork step) {
+    step.isWanted = true;
+    if (step.state == State.IDLE && !hasEnded(step)) {
+      boolean isDue = step.retried == 0 || history.has(step.retryTimer(step.retried));
+      step.state = isDue ? State.QUEUED : State.PAUSED;
+      (isDue ? queued : paused).add(step);
+    }
+  }
+
+  /** Keeps a step from starting again. If it runs now, it goes on. */
+  void giveUp(StepWork step) {
+    step.isWanted = false;
+    if (step.state == State.QUEUED || step.state == State.PAUSED) {
+      (step.state == State.QUEUED ? queued : paused).remove(step);
+      step.state = State.IDLE;
+    }
+  }
+
+  /** Returns the timers that paused steps wait for. */
+  List<String> retryTimers() {
+    return paused.stream().map(it -> it.retryTimer(it.retried)).toList();
+  }
+
+  boolean isWorking() {
+    return !running.isEmpty();
+  }
+
+  /** Takes the steps that are next, as many as may run. */
+  List<StepWork> takeDue(Predicate<StepWork> mayStart) {
+    for (StepWork step : List.copyOf(paused)) {
+      if (history.has(step.retryTimer(step.retried))) {
+        giveUp(step);
+        want(step);
+      }
+    }
+    List<StepWork> due = new ArrayList<>();
+    for (Iterator<StepWork> next = queued.iterator();
+        next.hasNext() && running.size() < MAX_PARALLEL; ) {
+      StepWork step = next.next();
+      if (mayStart.test(step)) {
+        next.remove();
+        step.state = State.RUNNING;
+        running.add(step);
+        due.add(step);
+      }
+    }
+    return due;
+  }
+
+  /** Returns whether a step that was taken is the only one that has anything to do. */
+  boolean hasOneStep() {
+    return running.size() == 1 && paused.isEmpty();
+  }
+
+  /** Does the work of a step on this thread. */
+  void runHere(StepWork step) {
+    done.add(attempt(step));
+  }
+
+  void runInParallel(StepWork step) {
+    host.execute(
+        () -> {
+          if (enter()) {
+            Done end = attempt(step);
+            leave();
+            done.add(end);
+          }
+        });
+  }
+
+  private Done attempt(StepWork step) {
+    try {
+      byte[] result = host.inStep(step.name, step.body);
+      if (result == null) {
+        throw new PermanentFailure("step '%s' returned null as its result".formatted(step.name));
+      } else if (result.length > Steps.MAX_VALUE_BYTES) {
+        throw new PermanentFailure(
+            "the result of step '%s' has %d bytes, more than %d; store it elsewhere and return its name"
+                .formatted(step.name, result.length, Steps.MAX_VALUE_BYTES));
+      }
+      return new Done(step, Optional.of(Bytes.wrap(result.clone())), Optional.empty());
+    } catch (Throwable failure) {
+      return new Done(step, Optional.empty(), Optional.of(failure));
+    }
+  }
+
+  private synchronized boolean enter() {
+    return !isClosed && threads.add(Thread.currentThread());
+  }
+
+  private synchronized void leave() {
+    threads.remove(Thread.currentThread());
+    if (isClosed) {
+      Thread.interrupted();
+    }
+  }
+
+  synchronized boolean isOnStepThread() {
+    return !threads.isEmpty() && threads.contains(Thread.currentThread());
+  }
+
+  /** Interrupts the parallel steps, and lets no other start. Any thread may call this. */
+  synchronized void close() {
+    isClosed = true;
+    threads.forEach(Thread::interrupt);
+  }
+
+  /** Something to do between the end of a step's work and its entry. */
+  interface Interlude {
+    void run() throws InterruptedException;
+  }
+
+  /** Waits until the work of a step has ended or the time is over, and records all such ends. */
+  void awaitWork(long millis, Interlude beforeEntries) throws InterruptedException {
+    Done next = done.poll();
+    if (next == null) {
+      history.flush();
+      next = done.poll(millis, TimeUnit.MILLISECONDS);
+    }
+    beforeEntries.run();
+    for (; next != null && !isClosed; next = done.poll()) {
+      record(next);
+    }
+  }
+
+  /** Records the ends of all wanted steps that work now, so that a retry of the task finds them. */
+  void drain() throws InterruptedException {
+    while (!isClosed && running.stream().anyMatch(it -> it.isWanted)) {
+      awaitWork(Long.MAX_VALUE, () -> {});
+    }
+  }
+
+  private void record(Done end) throws InterruptedException {
+    StepWork step = end.step();
+    running.remove(step);
+    step.state = State.IDLE;
+    if (end.result().isPresent()) {
+      history.store(step.name, end.result().get());
+      return;
+    }
+    Throwable failure = end.failure().orElseThrow();
+    if (step.retried >= step.retries || isFinal(StoredFailures.unwrap(failure))) {
+      step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
+      return;
+    }
+    step.retried++;
+    String note = RunTexts.shortenProgress("'%s': %s".formatted(step.name, host.describe(failure)));
+    history.startTimer(
+        step.retryTimer(step.retried), step.backoff.after(step.retried).toMillis(), note);
+    if (step.isWanted) {
+      want(step);
+    }
+  }
+
+  private static boolean isFinal(Throwable failure) {
+    return failure instanceof PermanentFailure
+        || failure instanceof WrongVersion
+        || failure instanceof Error;
+  }
+}

@@ -1,0 +1,61 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+
+/** A step of one run. {@link StepRunner} changes its state. */
+final class StepWork implements Awaitable {
+  enum State {
+    /** The step has its result, has failed, or is not wanted now. */
+    IDLE,
+    QUEUED,
+    RUNNING,
+    /** The step waits for the timer of its next retry. */
+    PAUSED
+  }
+
+  /** A failure of this run, which is not in the history. */
+  record Failure(Throwable thrown, int position) {}
+
+  final String name;
+  final Callable<byte[]> body;
+  final int retries;
+  final Backoff backoff;
+
+  /** Whether a cancel does not keep the step from running. */
+  boolean isShielded;
+
+  /**
+   * False after the step has lost against another outcome, until the handler waits for it again.
+   */
+  boolean isWanted = true;
+
+  /** Whether the handler has got the outcome. */
+  boolean isSeen;
+
+  State state = State.IDLE;
+
+  /** The number of retries whose timers were started. */
+  int retried;
+
+  Optional<Failure> failure = Optional.empty();
+
+  StepWork(String name, Callable<byte[]> body, int retries, Backoff backoff) {
+    this.name = name;
+    this.body = body;
+    this.retries = retries;
+    this.backoff = backoff;
+  }
+
+  @Override
+  public String entry() {
+    return name;
+  }
+
+  /** Returns the entry of the timer before a retry, which is counted from 1. */
+  String retryTimer(int retry) {
+    return StepNames.RETRY + name + ":" + retry;
+  }
+}

@@ -1,0 +1,96 @@
+package dev.mesh.task.replay;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+
+/**
+ * The failures that a handler sees. A failure is stored only when the handler goes on from it; one
+ * that ends the attempt is tried again. An entry is JSON with {@code type} and {@code message}, and
+ * with {@code java} for an exact copy.
+ */
+final class StoredFailures {
+  private static final int MAX_CAUSES = 20;
+
+  /** The failures that the handler has got and not yet acted on, by step. */
+  private final Map<String, Throwable> seen = new LinkedHashMap<>();
+
+  /** The failures that every later run gets, too. */
+  private final Map<String, Throwable> stored = new HashMap<>();
+
+  private ClassLoader loader = StoredFailures.class.getClassLoader();
+
+  /** Sets the class loader that knows the handler's exceptions. */
+  void loadClassesWith(ClassLoader handlers) {
+    loader = handlers;
+  }
+
+  void seen(String step, Throwable failure) {
+    seen.putIfAbsent(step, failure);
+  }
+
+  /** Returns whether a step or another task has failed with this exception. */
+  boolean isOfStep(Throwable failure) {
+    return seen.containsValue(failure) || stored.containsValue(failure);
+  }
+
+  void storeSeen(RunHistory history) throws InterruptedException {
+    for (Map.Entry<String, Throwable> it : seen.entrySet()) {
+      history.store(StepNames.FAILED + it.getKey(), toJson(it.getValue()));
+      stored.put(it.getKey(), it.getValue());
+    }
+    seen.clear();
+  }
+
+  private static Bytes toJson(Throwable failure) {
+    ObjectNode json = JsonNodeFactory.instance.objectNode();
+    String message = failure.getMessage();
+    json.put("message", message == null ? null : RunTexts.shortenError(message));
+    json.put("type", failure.getClass().getName());
+    ExceptionCopies.write(failure).ifPresent(copy -> json.put("java", copy));
+    return JsonValues.write(json);
+  }
+
+  /** Returns the failure of an entry, or ends the run if this code does not have its class. */
+  Throwable restore(String step, Bytes entry, RunEnd end) {
+    if (!stored.containsKey(step)) {
+      JsonNode json = JsonValues.read(entry, JsonNode.class);
+      String type = json.path("type").asText();
+      Optional<Throwable> failure =
+          ExceptionCopies.read(json.path("java").asText(), loader)
+              .or(() -> ExceptionCopies.create(type, json.path("message").textValue(), loader));
+      if (failure.isEmpty()) {
+        throw end.wrongVersion(
+            "an earlier run has caught a %s from '%s', which this code cannot create again; keep that class, give it a constructor that takes the message, and retry this task"
+                .formatted(type, step));
+      }
+      stored.put(step, failure.get());
+    }
+    return stored.get(step);
+  }
+
+  /** Returns whether a failure is or wraps a stored one, so that a retry would end the same way. */
+  boolean comesAgain(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .anyMatch(stored::containsValue);
+  }
+
+  /** Returns the exception that futures have wrapped. */
+  static Throwable unwrap(Throwable failure) {
+    boolean isWrapper =
+        failure instanceof CompletionException || failure instanceof ExecutionException;
+    return isWrapper && failure.getCause() != null ? unwrap(failure.getCause()) : failure;
+  }
+}

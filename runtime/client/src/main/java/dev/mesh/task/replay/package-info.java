@@ -1,0 +1,9 @@
+/**
+ * Runs a handler against the history of its task, at a peer, at a worker outside the mesh, or in a
+ * test. Begin with {@link dev.mesh.task.replay.HandlerRun}; a worker provides a {@link
+ * dev.mesh.task.replay.RunHost}.
+ */
+@API(status = API.Status.INTERNAL)
+package dev.mesh.task.replay;
+
+import org.apiguardian.api.API;

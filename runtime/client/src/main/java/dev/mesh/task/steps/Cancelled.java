@@ -1,0 +1,26 @@
+package dev.mesh.task.steps;
+
+import dev.mesh.protocols.MeshException;
+
+/**
+ * Tells a handler that its task was cancelled or has expired. The handler gets this exception once,
+ * from the step or the wait that it had reached. Steps in its {@code catch} and {@code finally}
+ * blocks then run as usual, and are as durable as any others.
+ */
+public final class Cancelled extends MeshException {
+  private static final long serialVersionUID = 1L;
+
+  public Cancelled(String message) {
+    super(message);
+  }
+
+  @Override
+  public boolean outcomeKnown() {
+    return true;
+  }
+
+  @Override
+  public boolean isTemporary() {
+    return false;
+  }
+}

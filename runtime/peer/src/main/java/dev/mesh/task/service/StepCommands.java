@@ -1,0 +1,56 @@
+package dev.mesh.task.service;
+
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.task.Task;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Converts what a handler reports to the form that the ledger keeps.
+ *
+ * @param refusal says why the mesh does not accept a task
+ */
+public record StepCommands(Function<Task, Optional<TasksException>> refusal) {
+  public static StepCommands of(TaskSettings settings) {
+    return new StepCommands(settings::refusal);
+  }
+
+  public Result resultOf(String id, long token, RunOutput report) {
+    return new Result(id, token, 0, report.outcome(), report.output(), of(id, report.requests()));
+  }
+
+  public List<StepCommand> of(String parent, List<StepRequest> requests) {
+    return requests.isEmpty()
+        ? List.of()
+        : requests.stream()
+            .map(
+                it ->
+                    it instanceof StepRequest.Child child
+                        ? of(parent, child)
+                        : ((StepRequest.Plain) it).command())
+            .toList();
+  }
+
+  private StepCommand of(String parent, StepRequest.Child child) {
+    try {
+      Task task = child.task().id(StepNames.childId(parent, child.name()));
+      Optional<TasksException> why = refusal.apply(task);
+      if (why.isPresent()) {
+        throw why.get();
+      }
+      Optional<TaskContent> notification =
+          task.relations().notifyUrl().map(url -> TaskContents.of(Notification.after(task, url)));
+      return new StepCommand.StartChild(
+          child.name(), child.check(), child.isDetached(), TaskContents.of(task), notification);
+    } catch (TasksException e) {
+      return new StepCommand.RefuseChild(child.name(), child.check(), e.getMessage());
+    }
+  }
+}
