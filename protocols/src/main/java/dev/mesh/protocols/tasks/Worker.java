@@ -251,11 +251,16 @@ public final class Worker {
       item.result = Optional.of(result.startedAt(item.startedAt));
       item.reportedAt = now;
       item.ledger.add(item.result.get());
-    } else if (result.commands().contains(StepCommand.BEGUN)) {
+    } else if (result.commands().contains(StepCommand.Store.BEGUN)) {
       // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
       Result begun =
           new Result(
-              run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.BEGUN));
+              run.id(),
+              run.token(),
+              0,
+              Outcome.STEP,
+              Bytes.EMPTY,
+              List.of(StepCommand.Store.BEGUN));
       ledgers.get(LedgerId.numberOf(run.id(), ledgers.size())).add(begun);
     }
   }

@@ -151,7 +151,7 @@ final class SimulatedRun {
   void stop() {
     if (blocked) {
       blocked = false;
-      host.ended(Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.BEGUN));
+      host.ended(Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.Store.BEGUN));
     }
   }
 }

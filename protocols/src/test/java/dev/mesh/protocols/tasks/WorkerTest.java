@@ -127,7 +127,7 @@ class WorkerTest {
     start("x", 1);
     worker.giveBack();
     worker.ended(
-        new Result("x", 1, 0, Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.BEGUN)), 0, 0);
+        new Result("x", 1, 0, Outcome.STEP, Bytes.EMPTY, List.of(StepCommand.Store.BEGUN)), 0, 0);
     assertEquals(List.of(Outcome.STEP), reportedOutcomes(0));
     assertEquals(List.of(), reportedOutcomes(3_000));
   }

@@ -14,16 +14,16 @@ public sealed interface StepCommand {
   /** The most bytes that the ledger adds to the entry of a child or a timer. */
   int START_BYTES = 400;
 
-  /** Says that the first step may have had an effect. */
-  StepCommand BEGUN = new Store(StepNames.BEGUN, Bytes.EMPTY);
-
   int STORE = 1;
   int START_TIMER = 2;
   int START_CHILD = 3;
   int REFUSE_CHILD = 4;
 
   /** Stores a value under a name that is {@link StepNames#isStoredByHandler}. */
-  record Store(String name, Bytes value) implements StepCommand {}
+  record Store(String name, Bytes value) implements StepCommand {
+    /** Says that the first step may have had an effect. */
+    public static final Store BEGUN = new Store(StepNames.BEGUN, Bytes.EMPTY);
+  }
 
   /** Starts a timer, whose end becomes the entry {@code name}. */
   record StartTimer(String name, long millis, String note) implements StepCommand {}

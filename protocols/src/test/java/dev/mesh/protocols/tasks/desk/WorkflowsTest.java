@@ -266,9 +266,9 @@ class WorkflowsTest {
   void aTaskThatIsCancelledInItsFirstStepGetsOneCleanup() {
     AwardedTask run = start("t");
     cancel("t");
-    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.BEGUN);
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
     assertEquals("t", value(desk.award(A), "cancel:"));
-    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.BEGUN);
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
     assertEquals(1, desk.state.kinds().openTasks());
   }
 

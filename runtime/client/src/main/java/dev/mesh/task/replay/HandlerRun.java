@@ -33,7 +33,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * </ul>
  */
 public final class HandlerRun extends StepCalls implements TaskContext {
-  private static final List<StepRequest> BEGUN = List.of(new StepRequest.Plain(StepCommand.BEGUN));
+  private static final List<StepRequest> BEGUN =
+      List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
 
   private final RunHost host;
 
