@@ -4,12 +4,13 @@ import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.AbstractList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.RandomAccess;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * An immutable list of steps that is quick to extend and to search, also with 50,000 entries. A
@@ -91,7 +92,7 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
     Map<String, Integer> positions = index;
     if (size >= SHORT) {
       int first = isLongest && size > SHORT ? size : 0;
-      positions = first == 0 ? new ConcurrentHashMap<>() : index;
+      positions = first == 0 ? Collections.synchronizedMap(new HashMap<>()) : index;
       for (int i = first; i <= size; i++) {
         positions.put(longer[i].name(), i);
       }

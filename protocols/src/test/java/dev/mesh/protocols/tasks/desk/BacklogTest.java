@@ -22,6 +22,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -141,9 +142,11 @@ class BacklogTest {
     assertTrue(desk.state.hasWorkLeft());
 
     desk.restart();
-    desk.offer(A, BACKLOG);
+    desk.pass(0);
 
-    assertEquals(BACKLOG, desk.state.heldTasks().size());
+    List<TaskRow> due = new ArrayList<>();
+    desk.state.forEachTask(task -> task.turn().ifPresent(place -> due.add(task)));
+    assertEquals(BACKLOG, due.size());
   }
 
   @Test
