@@ -16,8 +16,9 @@ import java.util.List;
 final class Ranges {
   private static final List<String> NUMBERS =
       List.of(
-          ("-9223372036854775809 -9223372036854775808 -2147483649 -101 -1 0 1.5 2 101 501 1001 1048577"
-                  + " 2147483647 2147483648 4294967298 9223372036854775807 9223372036854775808 1e400 -1e400")
+          ("-9223372036854775809 -9223372036854775808 -2147483649 -101 -1 0 1.5 2 101 501 1001"
+               + " 1048577 2147483647 2147483648 4294967298 9223372036854775807 9223372036854775808"
+               + " 1e400 -1e400")
               .split(" "));
 
   private static final List<String> WITH_NUMBER =
@@ -29,10 +30,17 @@ final class Ranges {
           "POST /v1/tasks | {'kind':'range','agree':{'of':3,'matching':#}}",
           "GET /v1/tasks?limit=#",
           "POST /v1/work | {'worker':'w','kinds':['none'],'max':#}",
-          "POST /v1/work | {'worker':'w','kinds':['none'],'results':[{'id':'ended','token':#,'result':1}]}",
+          "POST /v1/work |"
+              + " {'worker':'w','kinds':['none'],'results':[{'id':'ended','token':#,'result':1}]}",
           "POST /v1/tasks/{id=ended}/progress | {'token':#}",
           "POST /v1/tasks/{id=ended}/result | {'token':#,'result':1}",
-          "PUT /v1/schedules/{name=range} | {'when':'0 3 1 1 *','task':{'kind':'range','priority':#}}",
+          "GET /v1/tasks/{id=ended}/steps?token=#",
+          "GET /v1/tasks/{id=ended}/steps?token=1&from=#",
+          "POST /v1/tasks/{id=ended}/steps | {'token':#,'steps':[]}",
+          "POST /v1/tasks/{id=ended}/steps |"
+              + " {'token':1,'steps':[{'name':'timer:a','timerMillis':#}]}",
+          "PUT /v1/schedules/{name=range} | {'when':'0 3 1 1"
+              + " *','task':{'kind':'range','priority':#}}",
           "PUT /v1/memory/{namespace=range}/{key=counter}?add=#",
           "GET /v1/memory/{namespace=range}?limit=#",
           "GET /v1/memory/{namespace=range}?usage=true&limit=#",
@@ -66,10 +74,13 @@ final class Ranges {
           "1s 1h POST /v1/work | {'worker':'w','kinds':['none'],'lease':'#'}",
           "0s 2000000d POST /v1/tasks | {'kind':'echo','notBefore':'#'}",
           "1s 2000000d POST /v1/tasks | {'kind':'echo','deadline':'#'}",
+          "100ms 30d POST /v1/tasks | {'kind':'echo','timeout':'#'}",
+          "1ms 30d POST /v1/tasks | {'kind':'echo','backoff':{'first':'#','longest':'#'}}",
           "100ms 1d POST /v1/tasks | {'kind':'echo','limit':{'key':'rate','max':1,'per':'#'}}",
           "1s 2000000d PUT /v1/schedules/{name=range} | {'when':'every #','task':{'kind':'range'}}",
           "1ms 365000d PUT /v1/memory/{namespace=range}/{key=a}?ttl=#",
-          "1ms 365000d POST /v1/memory/{namespace=range} | {'write':[{'key':'a','value':1,'ttl':'#'}]}",
+          "1ms 365000d POST /v1/memory/{namespace=range} |"
+              + " {'write':[{'key':'a','value':1,'ttl':'#'}]}",
           "2s 10m POST /v1/sessions | {'timeout':'#'}",
           "1s 30d POST /v1/decisions | {'body':'b','deadline':'#'}",
           "0s 30d GET /v1/report?timeframe=#",

@@ -44,6 +44,7 @@ final class Routes {
     awaitTasks();
     workOnTasks();
     reportWithClaims();
+    new WorkflowRoutes(peer).use();
     changeTasks();
     schedules();
     memory();
@@ -78,7 +79,8 @@ final class Routes {
         {'id':'t2','kind':'nobody','payload':1,'capabilities':['gpu'],'placement':'hash',
          'priority':1,'retries':1,'notBefore':'1h','deadline':'2h','after':['t1'],'group':'g',
          'limit':{'key':'k','max':1,'per':'1s'},
-         'traceparent':'%s'}"""
+         'traceparent':'%s'}\
+        """
             .formatted(SPAN));
     samples.ok("POST /v1/tasks", "{'kind':'echo','notify':'https://example.org/ended'}");
     submit("{'kind':'nobody','payload':'a','afterAny':['t2'],'agree':{'of':3,'matching':2}}");
@@ -213,7 +215,8 @@ final class Routes {
         """
         {'compare':[{'key':'c','version':0}],
          'write':[{'key':'c','value':'c','ttl':'1h'},{'key':'counter','delete':true},
-                  {'key':'d','valueBase64':'/w==','session':'%s'}]}"""
+                  {'key':'d','valueBase64':'/w==','session':'%s'}]}\
+        """
             .formatted(session));
     peer.ok("GET" + all);
     peer.ok("GET" + all + "?prefix=&after=a&limit=1&consistency=stale");
@@ -267,7 +270,8 @@ final class Routes {
     String proposal =
         """
         {'id':'d','type':'t','body':'b','voters':['v'],'threshold':1,'deadline':'1h',
-         'protocol':'raft'}""";
+         'protocol':'raft'}\
+        """;
     for (RouteRecorder each : List.of(peer, samples)) {
       each.call("POST /v1/decisions").json(proposal).expect(201);
     }

@@ -17,6 +17,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.task.TaskClaims;
+import dev.mesh.task.replay.StepClaims;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Proxy;
@@ -67,6 +69,7 @@ final class SamplePeer implements AutoCloseable {
     samples.put(ReplicaSet.class, new ReplicaSet(Bytes.utf8("a"), replicas));
     Stream.of(Metric.values()).forEach(metric -> metrics.put(metric, 1.0));
     samples.put(Directory.class, new FakeRegistry().directory());
+    samples.put(TaskClaims.class, sample(StepClaims.class));
     samples.put(Report.class, report(folder));
     for (int round = 0; round < 2; round++) { // the second round drops the events of the first
       Stream.of(kindsOfEvents).forEach(kind -> events.record(PEER, (MeshEvent.What) sample(kind)));

@@ -66,9 +66,14 @@ final class TaskRoutes {
         Route.delete("/v1/tasks/{id}", call -> answer(tasks().cancel(id(call)))),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
         Route.post("/v1/tasks/{id}/retry", call -> answer(tasks().retry(id(call)))),
-        Route.post(
-            "/v1/tasks/{id}/signals/{name}",
-            call -> answer(tasks().signal(id(call), call.path("name"), call.body()))));
+        Route.post("/v1/tasks/{id}/signals/{name}", call -> answer(signal(call))).taking("id"));
+  }
+
+  private CompletionStage<TaskView> signal(Call call) {
+    String name = call.path("name");
+    return call.parameter("id")
+        .map(signalId -> tasks().queueSignal(id(call), name, signalId, call.body()))
+        .orElseGet(() -> tasks().signal(id(call), name, call.body()));
   }
 
   private static String id(Call call) {

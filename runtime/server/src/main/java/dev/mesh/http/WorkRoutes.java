@@ -1,43 +1,49 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.json.ClaimJson;
+import dev.mesh.http.json.RunJson;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.Bytes;
-import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepClaims;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The routes for external workers, written in any language. A worker claims (leases) tasks with
  * {@code POST /v1/work}, and reports on each task with {@code /v1/tasks/{id}/progress} and {@code
- * /result}. A claim may also carry the results of earlier tasks.
+ * /result}. A claim may also carry the results of earlier tasks. A workflow also uses {@code
+ * /steps}; {@link ClaimJson} and {@link RunJson} have the JSON forms.
  */
 final class WorkRoutes {
   private static final Set<String> CLAIM_FIELDS =
       Set.of(
           "worker", "kinds", "capabilities", "task", "max", "wait", "lease", "session", "results");
-  private static final Set<String> RESULT_FIELDS =
-      Set.of("token", "result", "resultBase64", "error");
   private static final Set<String> LISTED_RESULT_FIELDS =
-      Set.of("id", "token", "result", "resultBase64", "error");
+      Stream.concat(Stream.of("id"), RunJson.FIELDS.stream())
+          .collect(Collectors.toUnmodifiableSet());
   private static final int MAX_RESULTS = 100;
 
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
@@ -53,6 +59,10 @@ final class WorkRoutes {
   List<Route> routes() {
     return List.of(
         Route.post("/v1/work", this::work),
+        Route.post("/v1/tasks/{id}/steps", this::storeSteps),
+        Route.get("/v1/tasks/{id}/steps", this::readSteps)
+            .taking("token", "from")
+            .needing(Role.WORK),
         Route.post("/v1/tasks/{id}/progress", call -> answer(renew(call, call.json()))),
         Route.post("/v1/tasks/{id}/result", this::result));
   }
@@ -75,15 +85,17 @@ final class WorkRoutes {
   }
 
   private CompletionStage<Response> claim(Claim claim, Call call) {
-    TaskClaims claims = tasks().claims();
+    StepClaims claims = claims();
     // A client that has closed only its half of the connection still gets what is there at once.
-    return (claim.maxWait().isZero()
-            ? claims.claim(claim)
-            : claims.claim(claim, call.exchange().abandoned()))
-        .thenApply(tasks -> JsonResponses.ok(TaskJson.writeClaimed(tasks)));
+    Optional<CompletionStage<?>> abandoned =
+        claim.maxWait().isZero() ? Optional.empty() : Optional.of(call.exchange().abandoned());
+    return claims
+        .claimRuns(claim, abandoned)
+        .thenCompose(runs -> ClaimJson.write(claims, runs))
+        .thenApply(tasks -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(tasks)));
   }
 
-  private static List<Result> results(JsonNode claim) {
+  private List<Result> results(JsonNode claim) {
     List<JsonNode> all = JsonFields.objects(claim, "results");
     if (all.size() > MAX_RESULTS) {
       throw Problem.invalid(
@@ -93,7 +105,7 @@ final class WorkRoutes {
     return all.stream()
         .map(
             json ->
-                Result.of(
+                resultOf(
                     JsonFields.text(json, "id").orElseThrow(() -> Problem.missing("id", "\"t1\"")),
                     json))
         .toList();
@@ -104,7 +116,7 @@ final class WorkRoutes {
 
   private CompletionStage<Optional<Refusal>> record(Caller caller, Result result) {
     return CompletableFuture.completedStage(result)
-        .thenCompose(it -> finish(caller, it))
+        .thenCompose(it -> report(caller, it))
         .handle(
             (task, failure) ->
                 Optional.ofNullable(failure)
@@ -147,38 +159,53 @@ final class WorkRoutes {
     Optional<String> progress = JsonFields.note(json, "progress");
     return call.caller()
         .checkHolds(tasks(), id, token)
-        .thenCompose(held -> tasks().claims().renew(id, token, progress));
+        .thenCompose(held -> claims().renew(id, token, progress));
   }
 
-  /** The outcome of a run. Exactly one of {@code output} and {@code error} is present. */
-  private record Result(String id, long token, Optional<Bytes> output, Optional<String> error) {
-    static Result of(String id, JsonNode json) {
-      Optional<String> error = JsonFields.note(json, "error");
-      Optional<Bytes> output = JsonFields.bytes(json, "result");
-      if (error.isPresent() == output.isPresent()) {
-        throw Problem.invalid(
-            "a result has either the field 'result' or 'error'; send one of them");
-      }
-      return new Result(id, WorkRoutes.token(json), output, error);
-    }
+  /** The end of a run, or only its latest steps. */
+  private record Result(String id, long token, RunOutput output) {}
+
+  private Result resultOf(String id, JsonNode json) {
+    RunOutput output = RunJson.readEnd(json, mesh.now());
+    return new Result(id, token(json), output);
   }
 
   private CompletionStage<Response> result(Call call) {
     JsonNode json = call.json();
-    Json.refuseUnknownFields("a result", json, RESULT_FIELDS);
-    return answer(finish(call.caller(), Result.of(call.path("id"), json)));
+    Json.refuseUnknownFields("a result", json, RunJson.FIELDS);
+    return report(call.caller(), resultOf(call.path("id"), json)).thenApply(WorkRoutes::reported);
   }
 
-  private CompletionStage<TaskView> finish(Caller caller, Result result) {
-    TaskClaims claims = tasks().claims();
+  private CompletionStage<Response> storeSteps(Call call) {
+    JsonNode json = call.json();
+    Json.refuseUnknownFields("a report of steps", json, Set.of("token", "steps"));
+    Result steps = new Result(call.path("id"), token(json), RunJson.readSteps(json, mesh.now()));
+    return report(call.caller(), steps).thenApply(WorkRoutes::reported);
+  }
+
+  private static Response reported(Optional<TaskView> task) {
+    return JsonResponses.ok(task.map(TaskJson::write).orElseGet(JsonResponses::object));
+  }
+
+  private CompletionStage<Optional<TaskView>> report(Caller caller, Result result) {
     return caller
         .checkHolds(tasks(), result.id(), result.token())
-        .thenCompose(
-            held ->
-                result.error().isPresent()
-                    ? claims.fail(result.id(), result.token(), result.error().get())
-                    : claims.complete(
-                        result.id(), result.token(), result.output().orElseThrow().toArray()));
+        .thenCompose(held -> claims().report(result.id(), result.token(), result.output()));
+  }
+
+  private CompletionStage<Response> readSteps(Call call) {
+    String id = call.path("id");
+    long token =
+        call.number("token", 1, Long.MAX_VALUE)
+            .orElseThrow(
+                () ->
+                    Problem.invalid(
+                        "'token' is missing; add that of the claimed task, like ?token=17"));
+    int from = call.number("from", 0, Integer.MAX_VALUE).orElse(0L).intValue();
+    return call.caller()
+        .checkHolds(tasks(), id, token)
+        .thenCompose(held -> claims().read(id, token, from))
+        .thenApply(page -> JsonResponses.ok(ClaimJson.write(page)));
   }
 
   private static long token(JsonNode json) {
@@ -188,6 +215,10 @@ final class WorkRoutes {
 
   private static CompletionStage<Response> answer(CompletionStage<TaskView> task) {
     return task.thenApply(view -> JsonResponses.ok(TaskJson.write(view)));
+  }
+
+  private StepClaims claims() {
+    return (StepClaims) tasks().claims();
   }
 
   private Tasks tasks() {

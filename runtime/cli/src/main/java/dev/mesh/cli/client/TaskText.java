@@ -92,6 +92,9 @@ public final class TaskText {
       }
     }
     printInput(console, task);
+    if (task.has("state")) {
+      console.printData("state     " + task.path("state"));
+    }
     if (!task.path("steps").isEmpty()) {
       List<String> steps = new ArrayList<>();
       task.path("steps").forEach(step -> steps.add(step.path("name").asText()));

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     description =
         "Send a signal to a task. The signal is kept until the task's handler asks for it. Only"
-            + " the first value sent under each name counts.")
+            + " the first value sent under each name counts, unless --id queues it.")
 public final class SignalCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 
@@ -45,10 +45,20 @@ public final class SignalCommand implements Runnable {
       description = "Send the content of this file as the value.")
   private Path file;
 
+  @Option(
+      names = "--id",
+      paramLabel = "SIGNAL_ID",
+      description =
+          "Queue the signal behind the others of its name. Sending the same id again has no"
+              + " effect.")
+  private String signalId;
+
   @Override
   public void run() {
     String path = "/v1/tasks/%s/signals/%s".formatted(Urls.encode(id), Urls.encode(name));
-    JsonNode task = mesh.client().post(path, content());
+    JsonNode task =
+        mesh.client()
+            .post(signalId == null ? path : path + "?id=" + Urls.encode(signalId), content());
     mesh.print(task, "task %s has the signal; it is %s".formatted(id, TaskText.status(task)));
   }
 

@@ -8,6 +8,7 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.DurationText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
@@ -41,7 +43,8 @@ public final class SubmitCommand implements Callable<Integer> {
       names = "--kind",
       required = true,
       description =
-          "Kind of the task: echo, sleep, sha256, wordcount, exec, or a kind that your application defines.")
+          "Kind of the task: echo, sleep, sha256, wordcount, exec, or a kind that your application"
+              + " defines.")
   private String kind;
 
   @Option(
@@ -53,7 +56,8 @@ public final class SubmitCommand implements Callable<Integer> {
   @Option(
       names = "--id",
       description =
-          "Id of the task. Submitting the same id again does not run the task twice. Default: random.")
+          "Id of the task. Submitting the same id again does not run the task twice. Default:"
+              + " random.")
   private String id;
 
   @Option(
@@ -61,7 +65,8 @@ public final class SubmitCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "A,B",
       description =
-          "Capabilities that the task asks for, such as gpu:required, ssd:preferred, or arm:3 (3 is a weight).")
+          "Capabilities that the task asks for, such as gpu:required, ssd:preferred, or arm:3 (3 is"
+              + " a weight).")
   private List<String> capabilities;
 
   @Option(
@@ -74,6 +79,20 @@ public final class SubmitCommand implements Callable<Integer> {
 
   @Option(names = "--retries", description = "How often to retry after a failure, 0 to 100.")
   private Integer retries;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Fail an attempt that takes longer than this, like 30s.")
+  private Duration timeout;
+
+  @Option(
+      names = "--backoff",
+      paramLabel = "FIRST[..LONGEST]",
+      description =
+          "The pause before a retry: 1s..1m doubles it from 1s up to 1m, 5s keeps it at 5s.")
+  private String backoff;
 
   @Option(
       names = "--not-before",
@@ -162,15 +181,7 @@ public final class SubmitCommand implements Callable<Integer> {
     if (priority != null) {
       task.put("priority", priority);
     }
-    if (retries != null) {
-      task.put("retries", retries);
-    }
-    if (notBefore != null) {
-      task.put("notBefore", notBefore.toString());
-    }
-    if (deadline != null) {
-      task.put("deadline", deadline.toString());
-    }
+    putTiming(task);
     if (after != null) {
       after.forEach(task.putArray("after")::add);
     }
@@ -190,6 +201,30 @@ public final class SubmitCommand implements Callable<Integer> {
       putAgreement(task.putObject("agree"));
     }
     return task;
+  }
+
+  private void putTiming(ObjectNode task) {
+    if (retries != null) {
+      task.put("retries", retries);
+    }
+    if (notBefore != null) {
+      task.put("notBefore", notBefore.toString());
+    }
+    if (deadline != null) {
+      task.put("deadline", deadline.toString());
+    }
+    if (timeout != null) {
+      task.put("timeout", timeout.toString());
+    }
+    if (backoff != null) {
+      List<String> pauses = List.of(backoff.split("\\.\\.", 2));
+      if (pauses.stream().map(DurationText::parse).anyMatch(Optional::isEmpty)) {
+        throw CliException.wrongUsage("--backoff %s is not like 1s..1m or 5s".formatted(backoff));
+      }
+      task.putObject("backoff")
+          .put("first", pauses.get(0))
+          .put("longest", pauses.get(pauses.size() - 1));
+    }
   }
 
   private void putAgreement(ObjectNode json) {

@@ -61,6 +61,7 @@ final class MeshClaims implements StepClaims {
   private final LedgerClient ledgers;
   private final LockService sessions;
   private final LeaseMargins margins = new LeaseMargins();
+  private final RunSessions runs = new RunSessions();
   private final int maxResult;
   private final StepCommands commands;
 
@@ -125,11 +126,7 @@ final class MeshClaims implements StepClaims {
     CompletionStage<List<AwardedTask>> found = search.run();
     gone.ifPresent(it -> it.thenRun(search::abandon));
     return found
-        .thenApply(
-            tasks ->
-                tasks.stream()
-                    .map(it -> new Run(task(it), new HistoryPage(it.steps(), it.isCut())))
-                    .toList())
+        .thenApply(tasks -> tasks.stream().map(it -> runOf(it, session)).toList())
         .thenCompose(
             tasks ->
                 renewSession(session)
@@ -139,6 +136,11 @@ final class MeshClaims implements StepClaims {
                 !tasks.isEmpty() && gone.filter(it -> it.toCompletableFuture().isDone()).isPresent()
                     ? search.giveBack().thenApply(answer -> List.of())
                     : CompletableFuture.completedStage(tasks));
+  }
+
+  private Run runOf(AwardedTask award, String session) {
+    runs.add(award.id(), award.token(), session, MeshClock.monotonicMillis());
+    return new Run(task(award), new HistoryPage(award.steps(), award.isCut()));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {
@@ -283,6 +285,7 @@ final class MeshClaims implements StepClaims {
 
   @Override
   public CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report) {
+    checkToken(token);
     Outcome how = report.outcome();
     int bytes =
         (how == Outcome.CONTINUED
@@ -299,6 +302,7 @@ final class MeshClaims implements StepClaims {
     if (!how.isAnsweredWithTask()) {
       return ledgers
           .call(ledgers.ledgerOf(id), finish, Duration.ZERO)
+          .thenRun(() -> keepAlive(id, token, how))
           .thenApply(taken -> Optional.empty());
     }
     return change(id, token, finish, how == Outcome.SUCCESS ? COMPLETED : FAILED)
@@ -309,8 +313,18 @@ final class MeshClaims implements StepClaims {
             });
   }
 
+  /** Renews the session of a run in the background, because its steps show that it is alive. */
+  private void keepAlive(String id, long token, Outcome how) {
+    if (runs.knows(id, token)) {
+      runs.takeDue(id, token, MeshClock.monotonicMillis()).ifPresent(this::renewSession);
+    } else if (how == Outcome.STEP) {
+      renew(id, token, Optional.empty()); // the task was claimed at another peer, or long ago
+    }
+  }
+
   @Override
   public CompletionStage<HistoryPage> read(String id, long token, int from) {
+    checkToken(token);
     if (from < 0) {
       throw new InvalidTaskException(
           "position %d is not in a history, which begins at 0".formatted(from));
@@ -324,6 +338,13 @@ final class MeshClaims implements StepClaims {
         .thenApply(page -> new HistoryPage(page.steps(), page.isCut()));
   }
 
+  private static void checkToken(long token) {
+    if (token < 1) {
+      throw new InvalidTaskException(
+          "token %d is not the token of a claimed task; tokens begin at 1".formatted(token));
+    }
+  }
+
   /**
    * Sends a call about a claimed task.
    *
@@ -331,10 +352,7 @@ final class MeshClaims implements StepClaims {
    */
   private CompletionStage<Answer.TaskView> change(
       String id, long token, Function<Long, Call> make, Set<TaskStatus> expected) {
-    if (token < 1) {
-      throw new InvalidTaskException(
-          "token %d is not the token of a claimed task; tokens begin at 1".formatted(token));
-    }
+    checkToken(token);
     return ledgers
         .call(ledgers.ledgerOf(id), make, Duration.ZERO)
         .thenApply(answer -> ((Answer.Found) answer).task())

@@ -11,7 +11,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -21,7 +20,6 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -44,6 +42,8 @@ public final class TaskJson {
           "retries",
           "notBefore",
           "deadline",
+          "timeout",
+          "backoff",
           "after",
           "afterAny",
           "limit",
@@ -105,9 +105,24 @@ public final class TaskJson {
     task = JsonFields.integer(root, "retries").map(task::retries).orElse(task);
     task = JsonFields.time(root, "notBefore", now).map(task::notBefore).orElse(task);
     task = JsonFields.time(root, "deadline", now).map(task::deadline).orElse(task);
+    task = JsonFields.duration(root, "timeout").map(task::timeout).orElse(task);
+    task = backoff(root.path("backoff"), task);
     task = JsonFields.text(root, "group").map(task::group).orElse(task);
     task = JsonFields.text(root, "notify").map(TaskJson::url).map(task::notifyUrl).orElse(task);
     return agree(root.path("agree"), limit(root, after(root, trace(root, task))));
+  }
+
+  private static Task backoff(JsonNode rule, Task task) {
+    if (rule.isMissingNode() || rule.isNull()) {
+      return task;
+    } else if (rule.size() != 2 || !rule.hasNonNull("first") || !rule.hasNonNull("longest")) {
+      throw Problem.invalid(
+          "'backoff' must be an object like {\"first\":\"1s\",\"longest\":\"1m\"}, not "
+              + JsonFields.brief(rule));
+    }
+    return task.backoff(
+        JsonFields.duration(rule, "first").orElseThrow(),
+        JsonFields.duration(rule, "longest").orElseThrow());
   }
 
   private static Task trace(ObjectNode root, Task task) {
@@ -231,6 +246,11 @@ public final class TaskJson {
     view.error().ifPresent(error -> json.put("error", error));
     view.why().ifPresent(why -> json.put("why", why));
     view.progress().ifPresent(note -> json.put("progress", note));
+    view.state()
+        .ifPresent(
+            state ->
+                json.set(
+                    "state", RunJson.parse(state).orElseGet(() -> json.textNode(state.asUtf8()))));
     if (!view.output().steps().isEmpty()) {
       ArrayNode steps = json.putArray("steps");
       view.output().steps().forEach(it -> write(it, steps.addObject()));
@@ -258,19 +278,6 @@ public final class TaskJson {
     if (!step.preview().isEmpty()) {
       json.put("preview", step.preview().asUtf8());
     }
-  }
-
-  public static ArrayNode writeClaimed(List<TaskClaims.Claimed> tasks) {
-    ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    for (TaskClaims.Claimed task : tasks) {
-      ObjectNode one = json.addObject().put("id", task.id()).put("kind", task.kind());
-      Json.putBytes(one, "payload", task.payload());
-      one.put("attempt", task.attempt()).put("token", task.token());
-      task.deadline().ifPresent(time -> one.put("deadline", time.toString()));
-      task.traceparent().ifPresent(span -> one.put("traceparent", span));
-      task.tracestate().ifPresent(state -> one.put("tracestate", state));
-    }
-    return json;
   }
 
   /** Writes a task's id and status, as the answer to a submission. */

@@ -5,9 +5,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.ClaimJson;
+import dev.mesh.http.json.RunJson;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepClaims;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -19,6 +24,10 @@ import java.util.function.UnaryOperator;
 /** The tools with which agents find, claim and finish tasks. */
 final class WorkTools {
   private WorkTools() {}
+
+  private static StepClaims claims(ToolCall call) {
+    return (StepClaims) call.tasks().claims();
+  }
 
   private static Set<String> kinds(ToolCall call) {
     return call.texts("kinds").isEmpty()
@@ -90,21 +99,22 @@ final class WorkTools {
                 call.text("id").isPresent()
                     ? fetch(call, session, TaskTools.id(call))
                     : claimNext(call, session))
+        .thenCompose(runs -> ClaimJson.write(claims(call), runs))
         .thenCompose(
             tasks -> {
               ObjectNode json = JsonResponses.object().put("claimed", !tasks.isEmpty());
               return tasks.isEmpty()
                   ? whyNone(call, kinds(call)).thenApply(why -> json.put("why", why))
                   : CompletableFuture.completedStage(
-                      json.<ObjectNode>set("task", TaskJson.writeClaimed(tasks).get(0)));
+                      json.<ObjectNode>set(
+                          "task", tasks.get(0).without(List.of("steps", "moreSteps"))));
             });
   }
 
   /**
    * Claims the oldest task that a decision has assigned to the agent, or else the next ready one.
    */
-  private static CompletionStage<List<TaskClaims.Claimed>> claimNext(
-      ToolCall call, String session) {
+  private static CompletionStage<List<StepClaims.Run>> claimNext(ToolCall call, String session) {
     return call.swarm()
         .updateAssignedTasks(call.name(), UnaryOperator.identity())
         .thenCompose(
@@ -120,7 +130,7 @@ final class WorkTools {
   }
 
   /** Claims a task by its id, and then removes the id from the agent's assigned tasks. */
-  private static CompletionStage<List<TaskClaims.Claimed>> fetch(
+  private static CompletionStage<List<StepClaims.Run>> fetch(
       ToolCall call, String session, String id) {
     return request(call, session, Optional.of(id))
         .thenCompose(
@@ -130,11 +140,10 @@ final class WorkTools {
                     .thenApply(rest -> tasks));
   }
 
-  private static CompletionStage<List<TaskClaims.Claimed>> request(
+  private static CompletionStage<List<StepClaims.Run>> request(
       ToolCall call, String session, Optional<String> id) {
-    return call.tasks()
-        .claims()
-        .claim(
+    return claims(call)
+        .claimRuns(
             new TaskClaims.Claim(
                 call.name(),
                 kinds(call),
@@ -144,7 +153,7 @@ final class WorkTools {
                 call.waitTime(),
                 call.agent.lease(),
                 Optional.of(session)),
-            call.agent.gone());
+            Optional.of(call.agent.gone()));
   }
 
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
@@ -184,15 +193,15 @@ final class WorkTools {
     if (result.isPresent() == error.isPresent()) {
       throw Problem.invalid("give either 'result', or 'error' if you could not do the task");
     }
-    TaskClaims claims = call.tasks().claims();
+    Outcome failure = RunJson.kindOfFailure(call.arguments);
+    RunOutput end =
+        error.isPresent()
+            ? new RunOutput(failure, Bytes.utf8(error.get()), List.of())
+            : new RunOutput(Outcome.SUCCESS, result.get(), List.of());
     return call.agent
         .caller()
         .checkHolds(call.tasks(), id, token)
-        .thenCompose(
-            held ->
-                error.isPresent()
-                    ? claims.fail(id, token, error.get())
-                    : claims.complete(id, token, result.get().toArray()))
-        .thenApply(TaskJson::write);
+        .thenCompose(held -> claims(call).report(id, token, end))
+        .thenApply(task -> TaskJson.write(task.orElseThrow()));
   }
 }
