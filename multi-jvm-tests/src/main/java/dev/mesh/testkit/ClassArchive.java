@@ -11,6 +11,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lets the JVMs of all tests share the classes that a peer loads (class-data sharing), so that they
@@ -18,6 +21,8 @@ import java.util.stream.Stream;
  * archive. If that fails, JVMs start without an archive.
  */
 final class ClassArchive {
+  private static final Logger LOG = LoggerFactory.getLogger(ClassArchive.class);
+
   /**
    * The class path of a peer. The jars come first, because an archive covers the class path only up
    * to the first folder.
@@ -57,6 +62,9 @@ final class ClassArchive {
           .until(() -> !peer.isAlive() || !other.isAlive() || hasWorked(client));
       ProcessHandle.of(peer.pid()).ifPresent(ProcessHandle::destroy);
       return peer.awaitExit(TestPeer.TIMEOUT) == 0 ? reading(archive) : List.of();
+    } catch (AssertionError | ConditionTimeoutException tooSlow) {
+      LOG.warn("The JVMs of these tests start without a class archive", tooSlow);
+      return List.of();
     }
   }
 

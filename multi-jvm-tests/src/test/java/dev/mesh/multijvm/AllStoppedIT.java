@@ -18,10 +18,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stops all peers at once, and restarts only two of three at first. */
+@Tag("long")
 class AllStoppedIT {
   private static final int PEERS = 3;
   private static final int DONE = 50;

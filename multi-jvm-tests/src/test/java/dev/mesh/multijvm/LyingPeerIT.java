@@ -40,8 +40,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 
 /** Uses the Java API of four peers, of which the last one computes wrong answers. */
+@Tag("long")
 class LyingPeerIT {
   private static final int LIAR = 3;
 

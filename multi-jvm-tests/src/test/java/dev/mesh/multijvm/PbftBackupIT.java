@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backs up four pBFT replicas, loses all their disks and keys, and restores them as a new mesh. */
+@Tag("long")
 class PbftBackupIT {
   @TempDir private Path backups;
   private MeshCluster cluster;

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * Splits a mesh of four peers: into a majority and one peer, into equal halves, and by a link that
  * flaps. Each peer has its own network interface, so a cut affects all connections.
  */
+@Tag("long")
 class SplitPeersIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(9);
 

@@ -18,10 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link Guarded} in three processes, and cuts off the one with the singleton. */
+@Tag("long")
 class PekkoLeaseIT {
   private static final int PROCESSES = 3;
   private static final String SINGLETON_LEASE = "singletonManagerclerk";

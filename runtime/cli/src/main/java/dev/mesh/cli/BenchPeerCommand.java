@@ -4,7 +4,7 @@ import dev.mesh.Mesh;
 import dev.mesh.cli.bench.Backlog;
 import dev.mesh.cli.bench.BenchCounter;
 import dev.mesh.cli.bench.BenchMemoryCommand;
-import dev.mesh.cli.bench.BenchServer;
+import dev.mesh.cli.bench.load.BenchServer;
 import dev.mesh.cli.client.Console;
 import dev.mesh.lock.Session;
 import dev.mesh.lock.service.LockService;
@@ -78,7 +78,8 @@ final class BenchPeerCommand extends UpCommand {
   @Option(
       names = "--locks",
       description =
-          "For each request, acquire and release a lock. SEPARATE: each session has its own lock. CONTENDED: all sessions use the same lock.")
+          "For each request, acquire and release a lock. SEPARATE: each session has its own lock."
+              + " CONTENDED: all sessions use the same lock.")
   private LockUse locks;
 
   @Option(

@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.BenchServer;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
 import java.time.Duration;

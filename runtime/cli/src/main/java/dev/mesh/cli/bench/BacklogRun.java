@@ -1,6 +1,9 @@
 package dev.mesh.cli.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.bench.load.BenchClient;
+import dev.mesh.cli.bench.load.BenchServer;
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;

@@ -1,5 +1,8 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.Counted;
+import dev.mesh.cli.bench.load.Latencies;
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;

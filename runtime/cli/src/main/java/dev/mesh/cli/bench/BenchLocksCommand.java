@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import java.util.concurrent.Callable;
@@ -17,7 +18,8 @@ import picocli.CommandLine.Spec;
     name = "locks",
     mixinStandardHelpOptions = true,
     description =
-        "Measure how often sessions can acquire and release a lock, with three peers on this machine.")
+        "Measure how often sessions can acquire and release a lock, with three peers on this"
+            + " machine.")
 public final class BenchLocksCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private BenchOptions options;
@@ -25,7 +27,8 @@ public final class BenchLocksCommand implements Callable<Integer> {
   @Option(
       names = "--contended",
       description =
-          "Let all sessions compete for the same lock, and measure the time from one holder to the next.")
+          "Let all sessions compete for the same lock, and measure the time from one holder to the"
+              + " next.")
   private boolean contended;
 
   @Option(

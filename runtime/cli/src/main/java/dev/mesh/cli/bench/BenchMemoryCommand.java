@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,5 +1,10 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.BenchClient;
+import dev.mesh.cli.bench.load.BenchLoad;
+import dev.mesh.cli.bench.load.BenchServer;
+import dev.mesh.cli.bench.load.SpreadLoad;
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;

@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.DurationConverter;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,7 +41,8 @@ final class BenchOptions {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "How long to warm up, 10s to 10m (until the results stop improving; at most 2m, or 30s over HTTP).")
+          "How long to warm up, 10s to 10m (until the results stop improving; at most 2m, or 30s"
+              + " over HTTP).")
   Optional<Duration> warmUp = Optional.empty();
 
   @Option(names = "--json", description = "Print the results as a JSON object.")

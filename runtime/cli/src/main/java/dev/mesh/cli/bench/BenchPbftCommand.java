@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
+import dev.mesh.cli.bench.load.BenchServer;
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
@@ -59,7 +61,8 @@ public final class BenchPbftCommand implements Callable<Integer> {
   @Option(
       names = "--failover",
       description =
-          "Instead measure the time from a kill -9 of the primary to the next commit (median of 5).")
+          "Instead measure the time from a kill -9 of the primary to the next commit (median of"
+              + " 5).")
   private boolean failover;
 
   @Override

@@ -1,7 +1,9 @@
 package dev.mesh.cli.bench;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.bench.SteadyRun.Outcome;
+import dev.mesh.cli.bench.load.Counted;
+import dev.mesh.cli.bench.load.SteadyRun;
+import dev.mesh.cli.bench.load.SteadyRun.Outcome;
 import dev.mesh.cli.client.Console;
 import java.util.Locale;
 

@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
@@ -69,7 +70,8 @@ public final class BenchTasksCommand implements Callable<Integer> {
       names = "--peers",
       paramLabel = "N",
       description =
-          "Number of peers (3). With this option or --ledgers, every peer submits tasks, and the result lists the processor time of each peer.")
+          "Number of peers (3). With this option or --ledgers, every peer submits tasks, and the"
+              + " result lists the processor time of each peer.")
   private Optional<Integer> peers = Optional.empty();
 
   @Option(

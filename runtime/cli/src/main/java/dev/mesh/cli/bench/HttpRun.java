@@ -1,6 +1,9 @@
 package dev.mesh.cli.bench;
 
-import dev.mesh.cli.bench.SteadyRun.Outcome;
+import dev.mesh.cli.bench.load.HttpLoad;
+import dev.mesh.cli.bench.load.HttpScript;
+import dev.mesh.cli.bench.load.SteadyRun;
+import dev.mesh.cli.bench.load.SteadyRun.Outcome;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
@@ -21,7 +24,8 @@ import java.util.stream.IntStream;
  */
 final class HttpRun {
   static final String OPTION =
-      "Start ordinary peers, and spread the clients over their HTTP ports, instead of using the Java API.";
+      "Start ordinary peers, and spread the clients over their HTTP ports, instead of using the"
+          + " Java API.";
 
   /** Keeps a whole run, with the start of the peers, to about a minute. */
   private static final Duration MAX_WARM_UP = Duration.ofSeconds(30);

@@ -2,6 +2,7 @@ package dev.mesh.cli.bench;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import dev.mesh.cli.bench.load.HttpScript;
 import dev.mesh.cli.client.Console;
 import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.Main;
+import dev.mesh.cli.bench.load.Counted;
+import dev.mesh.cli.bench.load.HttpLoad;
+import dev.mesh.cli.bench.load.HttpScript;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.http.FakePeer;

@@ -4,8 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.cli.bench.SteadyRun.Bounds;
-import dev.mesh.cli.bench.SteadyRun.Outcome;
+import dev.mesh.cli.bench.load.BenchLoad;
+import dev.mesh.cli.bench.load.Counted;
+import dev.mesh.cli.bench.load.Latencies;
+import dev.mesh.cli.bench.load.SteadyRun;
+import dev.mesh.cli.bench.load.SteadyRun.Bounds;
+import dev.mesh.cli.bench.load.SteadyRun.Outcome;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import java.io.IOException;

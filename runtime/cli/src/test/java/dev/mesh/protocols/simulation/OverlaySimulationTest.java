@@ -95,6 +95,7 @@ class OverlaySimulationTest {
   }
 
   @Test
+  @Tag("long")
   void oneSeedGivesOneSetOfFigures() {
     OverlayFigures figures = figures();
     assertEquals(figures, figures());

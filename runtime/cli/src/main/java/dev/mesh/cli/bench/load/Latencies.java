@@ -1,10 +1,10 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import java.util.Arrays;
 import org.HdrHistogram.Histogram;
 
 /** The distribution of the latencies of operations. Immutable. */
-final class Latencies {
+public final class Latencies {
   private static final int SIGNIFICANT_DIGITS = 3;
   private static final double NANOS_PER_MILLI = 1e6;
   private static final double PERCENT = 100;
@@ -15,24 +15,24 @@ final class Latencies {
     this.nanos = nanos;
   }
 
-  static Latencies of(long[] nanos) {
+  public static Latencies of(long[] nanos) {
     Histogram histogram = new Histogram(SIGNIFICANT_DIGITS);
     Arrays.stream(nanos).forEach(histogram::recordValue);
     return new Latencies(histogram);
   }
 
   /** Copies the current content of {@code nanos}. */
-  static Latencies of(Histogram nanos) {
+  public static Latencies of(Histogram nanos) {
     return new Latencies(nanos.copy());
   }
 
-  Latencies plus(Latencies other) {
+  public Latencies plus(Latencies other) {
     Histogram both = nanos.copy();
     both.add(other.nanos);
     return new Latencies(both);
   }
 
-  double percentileMillis(double fraction) {
+  public double percentileMillis(double fraction) {
     return nanos.getValueAtPercentile(fraction * PERCENT) / NANOS_PER_MILLI;
   }
 }

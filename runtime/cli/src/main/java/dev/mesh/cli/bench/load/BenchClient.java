@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -20,7 +20,7 @@ import java.util.function.IntSupplier;
  * triggers the next command. Used by one thread. Only the connection's event loop accesses the
  * counters.
  */
-final class BenchClient implements BenchLoad {
+public final class BenchClient implements BenchLoad {
   private final EventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
           1, new DefaultThreadFactory("bench-client", true), NioIoHandler.newFactory());
@@ -36,7 +36,7 @@ final class BenchClient implements BenchLoad {
    *
    * @param port the supplier of the {@link BenchServer}'s port; it is called again after errors
    */
-  BenchClient(IntSupplier port, int outstanding, int payloadBytes) {
+  public BenchClient(IntSupplier port, int outstanding, int payloadBytes) {
     this.port = port;
     int serving = port.getAsInt();
     tally = new Tally(); // the wait for the port is not part of the load

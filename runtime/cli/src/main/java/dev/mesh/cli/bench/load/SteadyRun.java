@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
  * Measures a load twice: in its first seconds, and after a warm-up, because a JVM reaches full
  * speed only after JIT compilation. The first seconds are part of the warm-up.
  */
-final class SteadyRun {
-  static final Duration FIRST = Duration.ofSeconds(10);
+public final class SteadyRun {
+  public static final Duration FIRST = Duration.ofSeconds(10);
 
   private static final Duration STEP = FIRST.dividedBy(2);
 
@@ -32,24 +32,25 @@ final class SteadyRun {
   private static final double TAIL = 0.99;
 
   /** The bounds of a warm-up. Between them, the warm-up ends as soon as the peers are warm. */
-  record Bounds(Duration min, Duration max) {}
+  public record Bounds(Duration min, Duration max) {}
 
   /**
    * The result of a warm-up.
    *
    * @param first the measurements of the {@link #FIRST} seconds
    */
-  record WarmUp(Counted first, Duration duration) {}
+  public record WarmUp(Counted first, Duration duration) {}
 
   /** The load's measurements, and the resources that were used after the warm-up. */
-  record Outcome(WarmUp warmUp, Counted counted, long counterBefore, Map<String, Double> costs) {
-    int exitCode() {
+  public record Outcome(
+      WarmUp warmUp, Counted counted, long counterBefore, Map<String, Double> costs) {
+    public int exitCode() {
       return counted.errors() == 0 && counted.operations() > 0 ? ExitCode.DONE : ExitCode.FAILED;
     }
   }
 
   /** The processor time of each peer, and the number of fsyncs of all peers, so far. */
-  record Usage(Supplier<List<Duration>> processorTimes, LongSupplier syncs) {}
+  public record Usage(Supplier<List<Duration>> processorTimes, LongSupplier syncs) {}
 
   private final Usage usage;
   private final Consumer<Duration> pause;
@@ -57,24 +58,24 @@ final class SteadyRun {
   private boolean listsPeers;
 
   /** Takes over a load that has just started. Each run is used once, and closes its load. */
-  SteadyRun(BenchLoad load, Usage usage) {
+  public SteadyRun(BenchLoad load, Usage usage) {
     this(load, usage, duration -> Pause.millis(duration.toMillis()));
   }
 
-  SteadyRun(BenchLoad load, Usage usage, Consumer<Duration> pause) {
+  public SteadyRun(BenchLoad load, Usage usage, Consumer<Duration> pause) {
     this.load = load;
     this.usage = usage;
     this.pause = pause;
   }
 
   /** Makes the outcome list the processor time of each peer. */
-  SteadyRun listingPeers() {
+  public SteadyRun listingPeers() {
     listsPeers = true;
     return this;
   }
 
   /** Only warms the peers up. */
-  void warmUp(Bounds bounds) {
+  public void warmUp(Bounds bounds) {
     try {
       warm(bounds, first -> {});
     } finally {
@@ -83,7 +84,7 @@ final class SteadyRun {
   }
 
   /** Measures the load, and gives the first seconds to {@code onFirst} as soon as they are over. */
-  Outcome measure(Bounds bounds, Duration duration, Consumer<Counted> onFirst) {
+  public Outcome measure(Bounds bounds, Duration duration, Consumer<Counted> onFirst) {
     try {
       WarmUp warmUp = warm(bounds, onFirst);
       long syncsBefore = usage.syncs().getAsLong();

@@ -1,7 +1,7 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 /** A closed loop of requests: each answer triggers the next request, until the load is closed. */
-interface BenchLoad extends AutoCloseable {
+public interface BenchLoad extends AutoCloseable {
   /** Returns the measurements since the last call, or since the start, and resets them. */
   Counted take();
 

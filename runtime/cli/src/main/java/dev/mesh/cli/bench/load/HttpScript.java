@@ -1,10 +1,10 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
 
 /** The requests of one client of an {@link HttpLoad}, and the checks of their answers. */
-interface HttpScript {
+public interface HttpScript {
   /** A request, and the status code that its answer must have. */
   record Request(HttpMethod method, String target, String body, int expectedStatus) {}
 

@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import dev.mesh.protocols.Bytes;
 import io.netty.bootstrap.ServerBootstrap;
@@ -26,9 +26,9 @@ import java.util.function.LongSupplier;
  */
 public final class BenchServer {
   public static final long FAILED = -1;
-  static final long SYNCS = -1;
-  static final int REQUEST_HEADER = Integer.BYTES + Long.BYTES;
-  static final int ANSWER = 2 * Long.BYTES;
+  public static final long SYNCS = -1;
+  public static final int REQUEST_HEADER = Integer.BYTES + Long.BYTES;
+  public static final int ANSWER = 2 * Long.BYTES;
 
   /** Carries out a request. */
   @FunctionalInterface

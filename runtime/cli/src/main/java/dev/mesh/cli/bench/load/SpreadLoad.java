@@ -1,9 +1,9 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import java.util.List;
 
 /** Several loads that run at the same time, measured as one. */
-record SpreadLoad(List<BenchLoad> parts) implements BenchLoad {
+public record SpreadLoad(List<BenchLoad> parts) implements BenchLoad {
   @Override
   public Counted take() {
     Counted sum = parts.stream().map(BenchLoad::take).reduce(Counted::plus).orElseThrow();

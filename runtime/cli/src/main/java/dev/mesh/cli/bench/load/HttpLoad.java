@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -45,7 +45,7 @@ import javax.net.ssl.SSLEngine;
  * that loop accesses their state.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failure on a connection ends in Client.fail
-final class HttpLoad implements BenchLoad {
+public final class HttpLoad implements BenchLoad {
   private static final long RETRY_MILLIS = 100;
   private static final int CHECKS_PER_DEADLINE = 20;
   private static final int MAX_ANSWER_BYTES = 1 << 20;
@@ -67,7 +67,8 @@ final class HttpLoad implements BenchLoad {
    *
    * @param deadline the time for a connection, and for each whole answer
    */
-  HttpLoad(List<URI> peers, Optional<SSLContext> tls, List<HttpScript> scripts, Duration deadline) {
+  public HttpLoad(
+      List<URI> peers, Optional<SSLContext> tls, List<HttpScript> scripts, Duration deadline) {
     this.tls = tls;
     this.deadline = deadline;
     clients =
@@ -81,7 +82,7 @@ final class HttpLoad implements BenchLoad {
   }
 
   /** Describes the first request that has failed since the start. */
-  Optional<String> firstFailure() {
+  public Optional<String> firstFailure() {
     return firstFailure;
   }
 
