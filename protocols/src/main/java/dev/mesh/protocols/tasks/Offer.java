@@ -21,9 +21,10 @@ final class Offer {
   /** A peer whose tasks usually take at least this long offers no queue. */
   private static final int LONG_MILLIS = 100;
 
-  private final int slots;
   private final PerformanceByKind performance = new PerformanceByKind();
   private Set<Integer> shards = Set.of();
+  private int slots;
+  private boolean isOpen = true;
   private StandingBid bid;
 
   /** A moving average of the time that a handler takes. */
@@ -43,6 +44,7 @@ final class Offer {
 
   /** Updates the bid. It gets a new number if anything differs. */
   void update(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
+    isOpen = open;
     int offered = open ? slots : 0;
     Map<String, Performance> byKind = Map.copyOf(performance.all());
     LongFunction<StandingBid> numbered =
@@ -54,15 +56,22 @@ final class Offer {
     }
   }
 
+  void updateSlots(int count) {
+    if (count != slots) {
+      slots = count;
+      update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
+    }
+  }
+
   void updateShards(Set<Integer> hosted) {
     shards = hosted;
-    update(bid.kinds(), bid.capabilities(), bid.slots() > 0, bid.resources());
+    update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
   }
 
   /** Adapts the queue and the performance in the bid to the latest runs. */
   void refresh(long now) {
     performance.forgetOld(now);
-    update(bid.kinds(), bid.capabilities(), bid.slots() > 0, bid.resources());
+    update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
   }
 
   /**
@@ -90,7 +99,7 @@ final class Offer {
    * no message.
    */
   private int queue() {
-    if (usualMillis >= LONG_MILLIS) {
+    if (slots == 0 || usualMillis >= LONG_MILLIS) {
       return 0;
     }
     int tasks = (int) Math.min(MAX_QUEUE, Math.max(1, slots * QUEUE_MILLIS / usualMillis));

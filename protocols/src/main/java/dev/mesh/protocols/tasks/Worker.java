@@ -77,6 +77,11 @@ public final class Worker {
     offer.update(kinds, capabilities, open && !stopping, resources);
   }
 
+  /** Changes the number of tasks that run at once. With 0, the peer takes no tasks. */
+  public void updateSlots(int slots) {
+    offer.updateSlots(slots);
+  }
+
   /** Names the shards of hash placement that this peer hosts in the standing bid. */
   public void updateShards(Set<Integer> hosted) {
     offer.updateShards(hosted);

@@ -38,11 +38,14 @@ import dev.mesh.task.builtin.NotifyKind;
 import dev.mesh.task.calls.MeshTasks;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.service.AttemptCounts;
+import dev.mesh.task.service.Deadlock;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.Resources;
+import dev.mesh.task.service.SlotUse;
+import dev.mesh.task.service.Slots;
 import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.service.VerifiedTask;
@@ -120,7 +123,13 @@ final class TaskService {
     this.executions =
         new Executions(
             handlers,
-            tasks.slots(),
+            new Slots(
+                tasks.slots(),
+                tasks.spareThreads(),
+                new Deadlock(
+                    peer.id(),
+                    id -> peer.state().registry().contains(id),
+                    id -> started.orElseThrow().get(id))),
             tasks.maxPayload(),
             tasks.executionLog().map(ExecutionLog::new),
             AttemptCounts.get(system),
@@ -287,6 +296,7 @@ final class TaskService {
   /** Returns the facts that this peer publishes about itself. Gossip sets the version. */
   PeerFacts facts() {
     TaskActors.WorkerLoad worker = actors.load();
+    SlotUse slots = AttemptCounts.get(system).slots();
     return new PeerFacts(
         peer.id(),
         new Version(peer.incarnation(), 0),
@@ -296,7 +306,7 @@ final class TaskService {
         new Load(
             worker.running(),
             worker.waiting(),
-            isWitness() ? 0 : settings.tasks().slots(),
+            isWitness() ? 0 : settings.tasks().slots() - slots.withheld() + slots.lent(),
             resources.cpu(),
             worker.moved()),
         peer.state().neighbours(),

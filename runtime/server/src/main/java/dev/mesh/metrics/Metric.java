@@ -101,6 +101,18 @@ public enum Metric {
       "attempts.busyMs",
       "mesh_attempts_seconds_total",
       "Time that ended runs of handlers have taken at this peer."),
+  HUNG_THREADS(
+      "attempts.hungThreads",
+      "mesh_handler_threads_hung",
+      "Threads of handlers at this peer that ignore their interrupts."),
+  LENT_SLOTS(
+      "attempts.lentSlots",
+      "mesh_slots_lent",
+      "Handlers at this peer that have lent their slots to wait for other tasks."),
+  WITHHELD_SLOTS(
+      "attempts.withheldSlots",
+      "mesh_slots_withheld",
+      "Slots that this peer does not offer, because too many threads hang or wait."),
 
   SYNCS("store.syncs", "mesh_store_syncs_total", "Calls of fsync by this peer's store."),
   SYNC_TIME(

@@ -58,6 +58,9 @@ final class NodeMetrics {
     put(Metric.SUCCEEDED, attempts.succeeded());
     put(Metric.FAILED, attempts.failed());
     put(Metric.BUSY, attempts.busyNanos() / NANOS_PER_MILLI);
+    put(Metric.HUNG_THREADS, attempts.slots().hung().size());
+    put(Metric.LENT_SLOTS, attempts.slots().lent());
+    put(Metric.WITHHELD_SLOTS, attempts.slots().withheld());
     add(MeshClock.get(mesh.system()).time());
     addLoad(state);
     add(PbftOverview.of(mesh));

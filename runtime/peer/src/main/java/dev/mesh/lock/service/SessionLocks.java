@@ -62,6 +62,7 @@ record SessionLocks(
     public CompletionStage<Lease> acquire(Duration wait) {
       Duration bounded = wait.isNegative() ? Duration.ZERO : Durations.min(wait, LONGEST_WAIT);
       CompletableFuture<Lease> answer = calls.open(LockService::unanswered);
+      TakenLocks.record(name(), answer);
       session
           .get()
           .whenComplete(

@@ -10,6 +10,7 @@ import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
 import dev.mesh.protocols.directory.LeaderLoad;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.task.service.AttemptCounts;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Answers {@link HealthCheck}: whether this peer takes work, the state of its disk and certificate,
- * and whether it limits the rate of tasks.
+ * whether it limits the rate of tasks, and whether handlers hang.
  */
 public final class PeerHealthActor {
   /** The used share of the disk above which the peer warns. */
@@ -40,6 +41,7 @@ public final class PeerHealthActor {
   private final PeerState state;
   private final Store store;
   private final Shards shards;
+  private final AttemptCounts attempts;
 
   private final Optional<PeerKeys> keys;
   private Optional<LeaderLoad> load = Optional.empty();
@@ -49,7 +51,13 @@ public final class PeerHealthActor {
     NOW
   }
 
-  private PeerHealthActor(PeerState state, Store store, Optional<PeerKeys> keys, Shards shards) {
+  private PeerHealthActor(
+      PeerState state,
+      Store store,
+      Optional<PeerKeys> keys,
+      Shards shards,
+      AttemptCounts attempts) {
+    this.attempts = attempts;
     this.keys = keys;
     this.state = state;
     this.store = store;
@@ -67,7 +75,9 @@ public final class PeerHealthActor {
     return Behaviors.setup(
             context -> {
               CompletableFuture<EventLoop> loop = EventLoop.of(context.getSystem());
-              PeerHealthActor actor = new PeerHealthActor(state, store, keys, shards);
+              PeerHealthActor actor =
+                  new PeerHealthActor(
+                      state, store, keys, shards, AttemptCounts.get(context.getSystem()));
               return Behaviors.withTimers(
                   timers -> {
                     timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
@@ -97,6 +107,7 @@ public final class PeerHealthActor {
     fullDisk().ifPresent(warnings::add);
     slowDisk().ifPresent(warnings::add);
     busyLeader.ifPresent(warnings::add);
+    warnings.addAll(attempts.slots().warnings(state.self()));
     keys.ifPresent(it -> warnings.addAll(it.warnings(state.self(), Instant.now())));
     Map<String, Integer> counts = new HashMap<>();
     shards.hosted().forEach((type, numbers) -> counts.put(type, numbers.size()));

@@ -120,6 +120,7 @@ final class WorkerActor extends BatchingActor {
 
   @Override
   protected void tick() {
+    worker.updateSlots(executions.tick(MeshClock.monotonicMillis()).toBid());
     runs.drain();
     worker.tick(MeshClock.monotonicMillis());
     leaders.seek();
@@ -127,6 +128,6 @@ final class WorkerActor extends BatchingActor {
 
   @Override
   protected boolean isIdle() {
-    return worker.isIdle() && leaders.areAllKnown();
+    return worker.isIdle() && executions.isIdle() && leaders.areAllKnown();
   }
 }

@@ -25,6 +25,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
@@ -97,9 +98,11 @@ public final class MeshTasks implements Tasks {
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
     }
-    return notification(task).isEmpty()
-        ? awaitEnd(task)
-        : enqueue(task).thenCompose(submitted -> awaitEnd(task));
+    return AwaitedTasks.awaiting(
+        task.id(),
+        notification(task).isEmpty()
+            ? awaitEnd(task)
+            : enqueue(task).thenCompose(submitted -> awaitEnd(task)));
   }
 
   /** Submits a task, unless the mesh has it already, and waits for its result. */
@@ -131,7 +134,7 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<Submitted> enqueue(Task task) {
-    return enqueueOne(task)
+    return AwaitedTasks.following(enqueueOne(task))
         .thenApply(
             outcome -> outcome.submitted().orElseThrow(() -> outcome.refusal().orElseThrow()));
   }
@@ -139,7 +142,7 @@ public final class MeshTasks implements Tasks {
   @Override
   public CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
-    return enqueueFrom(0, tasks, outcomes).thenApply(done -> outcomes);
+    return AwaitedTasks.following(enqueueFrom(0, tasks, outcomes)).thenApply(done -> outcomes);
   }
 
   /**
@@ -227,7 +230,7 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
-    return reads.get(id, wait);
+    return AwaitedTasks.awaiting(id, reads.get(id, wait));
   }
 
   @Override
@@ -237,7 +240,7 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<TaskDetails> describe(String id, Duration wait) {
-    return reads.describe(id, wait);
+    return AwaitedTasks.awaiting(id, reads.describe(id, wait));
   }
 
   @Override

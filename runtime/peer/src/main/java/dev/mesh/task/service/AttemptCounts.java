@@ -6,7 +6,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
-/** Counts the finished handler runs in this actor system. A Pekko extension; thread-safe. */
+/**
+ * Counts the finished handler runs in this actor system, and the threads that hang or wait. A Pekko
+ * extension; thread-safe.
+ */
 public final class AttemptCounts implements Extension {
   private static final ExtensionId<AttemptCounts> ID =
       new ExtensionId<>() {
@@ -19,6 +22,8 @@ public final class AttemptCounts implements Extension {
   private final LongAdder succeeded = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final LongAdder busyNanos = new LongAdder();
+
+  private volatile SlotUse slots = SlotUse.normal(0);
 
   AttemptCounts() {}
 
@@ -33,6 +38,14 @@ public final class AttemptCounts implements Extension {
     } else if (outcome.isFailure()) {
       failed.increment();
     }
+  }
+
+  void update(SlotUse latest) {
+    slots = latest;
+  }
+
+  public SlotUse slots() {
+    return slots;
   }
 
   public long succeeded() {

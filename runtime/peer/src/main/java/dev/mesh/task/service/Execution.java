@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.lock.service.TakenLocks;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
@@ -17,6 +18,7 @@ import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -27,7 +29,7 @@ import java.util.stream.Stream;
 
 /**
  * Hosts one {@link HandlerRun} at this peer. The run waits for a slot first, and then occupies the
- * slot's thread until the handler's stage completes. Thread-safe.
+ * slot's thread until the handler's stage completes. {@link Slots} has the exceptions. Thread-safe.
  */
 final class Execution implements RunHost, Runnable {
   private static final int MAX_OUTPUT = 16_000;
@@ -55,6 +57,17 @@ final class Execution implements RunHost, Runnable {
   /** Whether the run has started, or was withdrawn before it could start. */
   private final AtomicBoolean leftQueue = new AtomicBoolean();
 
+  /** Whether the listener has got the end of the run. */
+  private final AtomicBoolean isReported = new AtomicBoolean();
+
+  private final TakenLocks locks = new TakenLocks();
+  private final AwaitedTasks awaited = new AwaitedTasks();
+
+  /** The threads that work for parallel steps now. Guarded by this object. */
+  private final List<Thread> stepThreads = new ArrayList<>();
+
+  private volatile boolean hasLostSlot;
+  private volatile long startedAtNanos;
   private volatile Optional<Unstored> unstored = Optional.empty();
   private volatile TaskSpans spans = TaskSpans.NONE;
   private final StringBuilder printed = new StringBuilder(0);
@@ -88,18 +101,43 @@ final class Execution implements RunHost, Runnable {
     if (!leftQueue.compareAndSet(false, true)) {
       return;
     }
-    long startedAt = System.nanoTime();
+    startedAtNanos = System.nanoTime();
     Result result;
+    enter();
     try {
       result = handlerRun.isStopped() ? resultOf(handlerRun.stoppedReport()) : runHandler();
     } catch (Exception failure) {
       Bytes error = Bytes.utf8(RunTexts.shortenError(describe(failure)));
       result = resultOf(new RunOutput(Outcome.FAILURE, error, List.of()));
+    } finally {
+      leave();
     }
     spans.end(result.outcome(), result.output());
-    long nanos = System.nanoTime() - startedAt;
-    executions.ended(run.id(), result.outcome(), nanos);
-    listener.ended(result, nanos);
+    if (hasStepThreads()) {
+      executions.slots().expectEnd(this);
+    }
+    report(result, System.nanoTime() - startedAtNanos);
+    if (hasLostSlot) {
+      executions.slots().retire();
+    }
+  }
+
+  /** Attributes the locks and waits of this thread to the run. */
+  private void enter() {
+    locks.enter();
+    awaited.enter();
+  }
+
+  private void leave() {
+    locks.leave();
+    awaited.leave();
+  }
+
+  private void report(Result result, long nanos) {
+    if (isReported.compareAndSet(false, true)) {
+      executions.ended(run.id(), result.outcome(), nanos);
+      listener.ended(result, nanos);
+    }
   }
 
   private Result runHandler() throws Exception {
@@ -125,9 +163,13 @@ final class Execution implements RunHost, Runnable {
   synchronized Optional<RunningHandler> inspect() {
     return handlerRun
         .thread()
-        .map(it -> Stream.of(it.getStackTrace()).limit(MAX_FRAMES).map(Object::toString).toList())
+        .map(Execution::stackOf)
         // Encoding as UTF-8 and back replaces unpaired surrogates, which cannot be sent.
         .map(stack -> new RunningHandler(stack, Bytes.utf8(printed.toString()).asUtf8()));
+  }
+
+  static List<String> stackOf(Thread thread) {
+    return Stream.of(thread.getStackTrace()).limit(MAX_FRAMES).map(Object::toString).toList();
   }
 
   /** Lets the handler go on, because the ledger has stored its commands. */
@@ -135,6 +177,57 @@ final class Execution implements RunHost, Runnable {
     unstored
         .filter(it -> it.lastEntry().equals(lastEntry))
         .ifPresent(it -> it.stored().countDown());
+  }
+
+  // ---- for the slots
+
+  boolean isInHandler() {
+    return handlerRun.thread().isPresent();
+  }
+
+  boolean isReported() {
+    return isReported.get();
+  }
+
+  private synchronized boolean hasStepThreads() {
+    return !stepThreads.isEmpty();
+  }
+
+  /** Returns the threads that are in the handler or in one of its parallel steps. */
+  synchronized List<Thread> threads() {
+    return Stream.concat(handlerRun.thread().stream(), stepThreads.stream()).toList();
+  }
+
+  /** Returns the id of a task that the handler waits for, if none of its threads works. */
+  Optional<String> awaitedTask() {
+    return awaited
+        .first()
+        .filter(any -> threads().stream().allMatch(it -> it.getState() != Thread.State.RUNNABLE));
+  }
+
+  /**
+   * Fails the handler's waits for other tasks. The handler's callbacks get a thread of their own.
+   */
+  void failWaits(String why) {
+    executions.slots().executeStep(() -> awaited.failAll(why));
+  }
+
+  void loseSlot() {
+    hasLostSlot = true;
+  }
+
+  /**
+   * Reports the end of a stopped run without waiting for its threads. Returns false, and does
+   * nothing, if the run is just entering or leaving its handler.
+   */
+  boolean abandon() {
+    if (withdraw()) {
+      report(resultOf(handlerRun.stoppedReport()), 0);
+    } else if (isInHandler()) {
+      loseSlot();
+      report(resultOf(handlerRun.stoppedReport()), System.nanoTime() - startedAtNanos);
+    }
+    return isReported();
   }
 
   // ---- for the handler's run
@@ -173,7 +266,32 @@ final class Execution implements RunHost, Runnable {
 
   @Override
   public void execute(Runnable work) {
-    executions.runStep(work);
+    executions.slots().executeStep(() -> runStep(work));
+  }
+
+  private void runStep(Runnable work) {
+    synchronized (this) {
+      stepThreads.add(Thread.currentThread());
+    }
+    enter();
+    try {
+      work.run();
+    } finally {
+      leave();
+      synchronized (this) {
+        stepThreads.remove(Thread.currentThread());
+      }
+    }
+  }
+
+  @Override
+  public Optional<String> obstacleToWait() {
+    return locks
+        .findHeld()
+        .map(
+            name ->
+                "the handler holds the lock '%s' and would now wait, which ends its run; release the lock before the wait, for example inside the step that needs it"
+                    .formatted(name));
   }
 
   @Override

@@ -17,8 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /** Runs the handlers of this peer's worker. Thread-safe. */
@@ -40,8 +38,7 @@ public final class Executions implements AutoCloseable {
   }
 
   private final Handlers handlers;
-  private final ExecutorService threads;
-  private final ExecutorService stepThreads = Executors.newCachedThreadPool(Executions::thread);
+  private final Slots slots;
   private final int maxResult;
   private final Optional<ExecutionLog> log;
   private final StepCommands commands;
@@ -52,14 +49,13 @@ public final class Executions implements AutoCloseable {
   private final Map<AwardId, Execution> open = new ConcurrentHashMap<>();
 
   /**
-   * @param slots the number of handlers that run at once; each has a thread, so it may block
    * @param maxResult the maximum size of a result, in bytes
    * @param log records each start
    * @param claims returns the calls that read the rest of a history
    */
   public Executions(
       Handlers handlers,
-      int slots,
+      Slots slots,
       int maxResult,
       Optional<ExecutionLog> log,
       AttemptCounts counts,
@@ -67,17 +63,11 @@ public final class Executions implements AutoCloseable {
       Supplier<StepClaims> claims) {
     this.counts = counts;
     this.handlers = handlers;
-    this.threads = Executors.newFixedThreadPool(slots, Executions::thread);
+    this.slots = slots;
     this.maxResult = maxResult;
     this.log = log;
     this.commands = commands;
     this.claims = claims;
-  }
-
-  private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "mesh-task");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Queues a run. It starts when all earlier ones have started and a slot is free. */
@@ -100,7 +90,7 @@ public final class Executions implements AutoCloseable {
             this,
             listener);
     open.put(id, execution);
-    threads.execute(execution);
+    slots.execute(execution);
   }
 
   StepCommands commands() {
@@ -111,9 +101,25 @@ public final class Executions implements AutoCloseable {
     return claims.get();
   }
 
-  /** Runs a parallel step. Each run bounds the number of its own. */
-  void runStep(Runnable work) {
-    stepThreads.execute(work);
+  Slots slots() {
+    return slots;
+  }
+
+  /**
+   * Frees the slots of handlers that hang or wait for other tasks. Call it about ten times a second
+   * unless {@link #isIdle}.
+   *
+   * @param nowMillis of a monotonic clock
+   */
+  public SlotUse tick(long nowMillis) {
+    SlotUse use = slots.tick(open.values(), nowMillis);
+    counts.update(use);
+    return use;
+  }
+
+  /** Returns whether {@link #tick} has nothing to do. */
+  public boolean isIdle() {
+    return open.isEmpty() && slots.isIdle() && counts.slots().isNormal();
   }
 
   void started(AwardedTask award) {
@@ -157,14 +163,14 @@ public final class Executions implements AutoCloseable {
     Execution execution = open.get(run);
     if (execution != null) {
       execution.cancel();
+      slots.expectEnd(execution);
     }
   }
 
   @Override
   public void close() {
     open.values().forEach(Execution::cancel);
-    threads.shutdown();
-    stepThreads.shutdown();
+    slots.close();
     log.ifPresent(ExecutionLog::close);
   }
 }

@@ -16,12 +16,14 @@ import java.util.Optional;
  *
  * @param maxPayload the maximum size of a payload or a result, in bytes
  * @param slots the number of tasks that this peer runs at once
+ * @param spareThreads the number of threads that may hang, or wait without a slot
  * @param readableFolders the folders whose files the built-in kinds may read; empty for all files
  */
 public record TaskSettings(
     int maxPayload,
     DeskSettings ledger,
     int slots,
+    int spareThreads,
     ExecSettings exec,
     Optional<List<Path>> readableFolders,
     NotifySettings notifications,
@@ -55,6 +57,7 @@ public record TaskSettings(
             backoff(tasks, "retry-backoff-max"),
             LOST_AFTER_MILLIS),
         slots == 0 ? Runtime.getRuntime().availableProcessors() : slots,
+        tasks.integer("spare-threads", 0, 10_000),
         ExecSettings.of(tasks.sub("exec")),
         root.getString(PeerKeys.SETTING).isEmpty()
             ? Optional.empty()

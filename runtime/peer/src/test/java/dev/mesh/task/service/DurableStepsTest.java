@@ -5,28 +5,42 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.MeshOfOne;
+import dev.mesh.lock.Lease;
+import dev.mesh.lock.MeshLock;
+import dev.mesh.peer.Peer;
+import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Step;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs handlers with steps at a mesh with one peer, which runs one task at a time. */
+/** Runs handlers with steps at a mesh with one peer, which has one slot and two spare threads. */
 class DurableStepsTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
   @TempDir static Path folder;
   private static MeshOfOne app;
   private static Tasks tasks;
@@ -36,7 +50,7 @@ class DurableStepsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    app = MeshOfOne.start(folder, "mesh.tasks.slots = 1");
+    app = MeshOfOne.start(folder, "mesh.tasks { slots = 1, spare-threads = 2 }");
     tasks = get(app.mesh().ready()).tasks();
   }
 
@@ -75,7 +89,7 @@ class DurableStepsTest {
 
   private static void awaitStatus(String id, TaskStatus status, String why) {
     await()
-        .atMost(Duration.ofSeconds(60))
+        .atMost(PATIENCE)
         .until(
             () -> {
               TaskView task = get(tasks.get(id));
@@ -184,5 +198,202 @@ class DurableStepsTest {
     get(tasks.enqueue(Task.of("twice").id("twice")));
     awaitStatus("twice", TaskStatus.FAILED, "uses the step 'same' twice");
     assertTrue(ran.size() == 1);
+  }
+
+  @Test
+  void replaysAHistoryOfSeveralPages() throws Exception {
+    handle(
+        "long",
+        task -> {
+          int sum = 0;
+          for (int i = 1; i <= 6; i++) {
+            byte[] large = new byte[200_000];
+            large[large.length - 1] = (byte) i;
+            sum +=
+                task.step(
+                        "part-" + i,
+                        () -> {
+                          ran.add("part");
+                          return large;
+                        })[large.length - 1];
+          }
+          task.sleep(Duration.ofMillis(20));
+          return bytes("sum " + sum);
+        });
+    assertEquals("sum 21", result(Task.of("long")));
+    assertEquals(6, ran.size());
+  }
+
+  @Test
+  void aCancelInTheFirstStepRunsTheFinallyBlock() throws Exception {
+    handle(
+        "booking",
+        task -> {
+          try {
+            task.step(
+                "book",
+                () -> {
+                  ran.add("book");
+                  new CountDownLatch(1).await();
+                });
+            return bytes("booked");
+          } finally {
+            task.step("release", record("release"));
+          }
+        });
+    get(tasks.enqueue(Task.of("booking").id("booking")));
+    await().until(() -> ran.contains("book"));
+    assertEquals(TaskStatus.CANCELLED, get(tasks.cancel("booking")).status());
+    await().atMost(PATIENCE).until(() -> ran.contains("release"));
+    assertEquals(List.of("book", "release"), ran);
+  }
+
+  @Test
+  void anAttemptThatTimesOutIsRepeatedAfterItsOwnBackoff() throws Exception {
+    List<Long> starts = new CopyOnWriteArrayList<>();
+    handle(
+        "slow",
+        task -> {
+          starts.add(System.nanoTime());
+          new CountDownLatch(task.attempt() == 1 ? 1 : 0).await();
+          return bytes("attempt " + task.attempt());
+        });
+    Duration timeout = Duration.ofMillis(300);
+    Duration pause = Duration.ofSeconds(1);
+    assertEquals(
+        "attempt 2", result(Task.of("slow").retries(1).timeout(timeout).backoff(pause, pause)));
+    assertTrue(starts.get(1) - starts.get(0) >= pause.toNanos());
+  }
+
+  // ---- slots
+
+  private static SlotUse slots() {
+    return AttemptCounts.get(app.system()).slots();
+  }
+
+  @Test
+  void hungThreadsLoseTheirSlotsUpToTheBound() throws Exception {
+    CompletableFuture<String> never = new CompletableFuture<>();
+    handle("hangs", task -> bytes(never.join()));
+    handle(
+        "steps-hang",
+        task -> {
+          task.all(
+              Stream.of("a", "b")
+                  .map(it -> task.start(Step.of(it, String.class, never::join)))
+                  .toList());
+          return bytes("");
+        });
+    try {
+      get(tasks.enqueue(Task.of("hangs").id("h1").timeout(Duration.ofMillis(300))));
+      awaitStatus("h1", TaskStatus.FAILED, "");
+      assertEquals("", result(Task.of("echo")));
+      await().until(DurableStepsTest::slots, new SlotUse(1, 1, 0, List.of("h1"))::equals);
+
+      get(tasks.enqueue(Task.of("steps-hang").id("h2").timeout(Duration.ofMillis(300))));
+      await()
+          .atMost(PATIENCE)
+          .until(DurableStepsTest::slots, new SlotUse(1, 0, 0, List.of("h1", "h2", "h2"))::equals);
+      HealthCheck check =
+          Peer.get(app.system()).lifecycle().operatorServices().orElseThrow().healthCheck();
+      String warnings = get(check.diagnose()).warnings().toString();
+      assertTrue(warnings.contains("has 3 hung threads, of tasks 'h1', 'h2'"), warnings);
+      assertTrue(warnings.contains("offers 0 of its 1 slots, because 3 threads hang"), warnings);
+      get(tasks.enqueue(Task.of("echo").id("behind")));
+      awaitStatus("behind", TaskStatus.QUEUED, "every peer that can run it");
+    } finally {
+      never.complete("late");
+    }
+    awaitStatus("behind", TaskStatus.COMPLETED, "");
+    await().until(() -> slots().isNormal());
+  }
+
+  /**
+   * Registers a handler that waits for a task of its own kind, as many levels deep as it is told.
+   */
+  private static void handleNested(String kind, Function<Task, CompletionStage<?>> call) {
+    tasks.handle(
+        kind,
+        Integer.class,
+        in ->
+            in.payload() == 0
+                ? CompletableFuture.completedStage("")
+                : call.apply(Task.of(kind, in.payload() - 1)).thenApply(any -> "done"));
+  }
+
+  @Test
+  void aHandlerThatWaitsForATaskLendsItsSlot() throws Exception {
+    handleNested("returns", tasks::submit);
+    handleNested(
+        "blocks",
+        it -> CompletableFuture.completedStage(tasks.submit(it).toCompletableFuture().join()));
+    handleNested(
+        "chains",
+        it -> tasks.enqueue(it).thenCompose(any -> tasks.await(it.id(), Duration.ofDays(1))));
+    for (String kind : List.of("returns", "blocks", "chains")) {
+      assertEquals("\"done\"", result(Task.of(kind, 2)));
+    }
+  }
+
+  @Test
+  void aWaitFailsIfNoSlotIsLeftToLend() throws Exception {
+    handleNested("deep", tasks::submit);
+    get(tasks.enqueue(Task.of("deep", 3).id("deep")));
+    awaitStatus("deep", TaskStatus.FAILED, "start that task with steps.run");
+  }
+
+  @Test
+  void handlersWithoutASlotToLendStillWaitForAWorkerOutside() throws Exception {
+    handle("asks", task -> get(tasks.submit(Task.of("outside"))).value().toArray());
+    List<CompletionStage<TaskResult>> results =
+        Stream.generate(() -> tasks.submit(Task.of("asks"))).limit(3).toList();
+    await()
+        .during(Duration.ofSeconds(1))
+        .until(DurableStepsTest::slots, new SlotUse(1, 1, 2, List.of())::equals);
+    for (TaskClaims.Preview ready :
+        get(tasks.claims().ready(Set.of("outside"), Optional.empty())).ready()) {
+      TaskClaims.Claim claim =
+          new TaskClaims.Claim(
+              "worker",
+              Set.of(),
+              Set.of(),
+              Optional.of(ready.id()),
+              1,
+              Duration.ZERO,
+              PATIENCE,
+              Optional.empty());
+      get(
+          tasks
+              .claims()
+              .complete(
+                  ready.id(), get(tasks.claims().claim(claim)).get(0).token(), bytes("answer")));
+    }
+    for (CompletionStage<TaskResult> result : results) {
+      assertEquals("answer", get(result).value().asUtf8());
+    }
+  }
+
+  // ---- locks
+
+  @Test
+  void aLockMustBeReleasedBeforeAWait() throws Exception {
+    MeshLock lock = app.mesh().lock("account");
+    handle(
+        "locked",
+        task -> {
+          task.step("inside", () -> get(lock.acquire(PATIENCE)).close());
+          try (Lease lease = get(lock.acquire(PATIENCE))) {
+            task.step("debit", Long.class, lease::token);
+          }
+          task.sleep(Duration.ofMillis(20));
+          task.step("slept", record("slept"));
+          try (Lease lease = get(lock.acquire(PATIENCE))) {
+            return lease.isHeld() ? task.signal("go") : bytes("lost");
+          }
+        });
+    get(tasks.enqueue(Task.of("locked").id("locked").retries(5)));
+    awaitStatus("locked", TaskStatus.FAILED, "holds the lock 'account'");
+    assertEquals(List.of("slept"), ran);
+    get(lock.acquire(PATIENCE)).close();
   }
 }

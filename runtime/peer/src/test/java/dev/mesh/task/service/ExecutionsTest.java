@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.Orders.AwardId;
@@ -29,7 +30,7 @@ class ExecutionsTest {
   private final Executions executions =
       new Executions(
           handlers,
-          1,
+          new Slots(1, 1, new Deadlock(new PeerId("a"), any -> true, id -> null)),
           100,
           Optional.empty(),
           new AttemptCounts(),

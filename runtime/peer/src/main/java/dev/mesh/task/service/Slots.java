@@ -1,0 +1,172 @@
+package dev.mesh.task.service;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The threads of a peer's handlers: one for each slot, and spare threads for two cases.
+ *
+ * <ul>
+ *   <li>A thread <i>hangs</i> if it still works for a run {@value #GRACE_MILLIS} ms after that run
+ *       was stopped or has ended. A hung handler loses its slot.
+ *   <li>If the handlers in all slots wait for other tasks, they <i>lend</i> their slots, because
+ *       those tasks may need them. Such a handler runs to its end without a slot.
+ * </ul>
+ *
+ * <p>Each thread beyond the spare ones costs a slot. If no slot can be lent, {@link Deadlock} takes
+ * over. Ordinary runs pass only through {@link #execute}; {@link #tick} finds the others.
+ * Thread-safe.
+ */
+public final class Slots {
+  private static final Logger LOG = LoggerFactory.getLogger(Slots.class);
+  private static final long GRACE_MILLIS = 2_000;
+
+  private final int slots;
+  private final int spareThreads;
+  private final Deadlock deadlock;
+  private final ThreadPoolExecutor threads;
+  private final ExecutorService stepThreads = Executors.newCachedThreadPool(Slots::thread);
+
+  /** The runs whose threads should end, and the ends of their grace periods. */
+  private final Map<Execution, Long> ending = new LinkedHashMap<>();
+
+  private final Set<Execution> hung = new LinkedHashSet<>();
+  private final Set<Execution> lenders = new HashSet<>();
+  private SlotUse use;
+
+  public Slots(int slots, int spareThreads, Deadlock deadlock) {
+    this.slots = slots;
+    this.spareThreads = spareThreads;
+    this.deadlock = deadlock;
+    this.use = SlotUse.normal(slots);
+    this.threads =
+        new ThreadPoolExecutor(
+            slots, slots, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Slots::thread);
+  }
+
+  private static Thread thread(Runnable work) {
+    Thread thread = new Thread(work, "mesh-task");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Queues a run for a slot. */
+  void execute(Execution run) {
+    threads.execute(run);
+  }
+
+  /** Runs a parallel step. Each run bounds the number of its own. */
+  void executeStep(Runnable work) {
+    stepThreads.execute(work);
+  }
+
+  /** Notes that the threads of a run were interrupted. The next tick begins their grace period. */
+  synchronized void expectEnd(Execution run) {
+    if (!hung.contains(run)) {
+      ending.putIfAbsent(run, Long.MAX_VALUE);
+    }
+  }
+
+  /** Keeps the thread of a handler without a slot from taking the next run. */
+  synchronized void retire() {
+    resize();
+  }
+
+  /**
+   * Finds the runs that hang or wait.
+   *
+   * @param open the runs that wait for a slot or have not ended
+   * @param nowMillis of a monotonic clock
+   */
+  synchronized SlotUse tick(Collection<Execution> open, long nowMillis) {
+    ending.replaceAll((run, end) -> Math.min(end, nowMillis + GRACE_MILLIS));
+    ending.entrySet().removeIf(it -> settle(it.getKey(), nowMillis >= it.getValue()));
+    resize();
+    List<Execution> inSlots =
+        open.stream().filter(it -> it.isInHandler() && !lenders.contains(it)).toList();
+    boolean isBlocked =
+        inSlots.size() >= usableSlots(use.hung().size())
+            && inSlots.stream().allMatch(it -> it.awaitedTask().isPresent());
+    int spare = spareThreads - use.hung().size() - lenders.size();
+    List<Execution> stuck = new ArrayList<>();
+    if (isBlocked && spare > 0) {
+      inSlots.stream().limit(spare).forEach(this::lend);
+    } else if (isBlocked) {
+      stuck.addAll(inSlots);
+      stuck.addAll(lenders);
+    }
+    deadlock.watch(stuck, nowMillis);
+    resize();
+    return use;
+  }
+
+  private void lend(Execution run) {
+    run.loseSlot();
+    lenders.add(run);
+  }
+
+  /** Returns whether a run that should end has done so, or counts as hung from now on. */
+  private boolean settle(Execution run, boolean isLate) {
+    if (!isLate || !run.abandon()) {
+      return run.isReported() && run.threads().isEmpty();
+    }
+    lenders.remove(run);
+    hung.add(run);
+    for (Thread thread : run.threads()) {
+      LOG.warn(
+          "A thread of task '{}' has ignored its interrupt for {} ms, and goes on without a slot."
+              + " Give this call a time-out:{}",
+          run.id(),
+          GRACE_MILLIS,
+          Execution.stackOf(thread).stream().map("\n\tat "::concat).collect(Collectors.joining()));
+    }
+    return true;
+  }
+
+  private int usableSlots(int hungThreads) {
+    return Math.max(0, slots - Math.max(0, hungThreads + lenders.size() - spareThreads));
+  }
+
+  /** Forgets the threads that have ended, and adapts the pool to the others. */
+  private void resize() {
+    lenders.removeIf(it -> !it.isInHandler());
+    hung.removeIf(it -> it.threads().isEmpty());
+    List<String> hungTasks =
+        hung.stream().flatMap(run -> run.threads().stream().map(any -> run.id())).toList();
+    int usable = usableSlots(hungTasks.size());
+    int hungInPool = (int) hung.stream().filter(Execution::isInHandler).count();
+    int size = Math.max(1, usable + lenders.size() + hungInPool);
+    if (size > threads.getMaximumPoolSize()) {
+      threads.setMaximumPoolSize(size);
+      threads.setCorePoolSize(size);
+    } else if (size < threads.getMaximumPoolSize()) {
+      threads.setCorePoolSize(size);
+      threads.setMaximumPoolSize(size);
+    }
+    use = new SlotUse(slots, deadlock.isSuspected() ? 0 : usable, lenders.size(), hungTasks);
+  }
+
+  /** Returns whether {@link #tick} has nothing to do unless a run is open. */
+  synchronized boolean isIdle() {
+    return ending.isEmpty() && hung.isEmpty() && lenders.isEmpty();
+  }
+
+  void close() {
+    threads.shutdown();
+    stepThreads.shutdown();
+  }
+}
