@@ -94,7 +94,7 @@ final class Results {
   void write(Result result, AfterCommit then) {
     TaskRow task =
         state.find(result.id()).filter(it -> it.record().accepts(result.token())).orElse(null);
-    if (task == null && result.commands().isEmpty()) {
+    if (task == null && result.commands().stream().allMatch(Results::isState)) {
       then.run(Verdict.STALE);
     } else if (task == null) {
       record(result, List.of(), then); // the task may have been cancelled in its first step
@@ -108,9 +108,7 @@ final class Results {
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
     Steps steps = task.record().steps();
     List<StepCommand> commands =
-        result.commands().stream()
-            .filter(it -> !steps.has(it.entry()) || it.name().equals(StepNames.STATE))
-            .toList();
+        result.commands().stream().filter(it -> !steps.has(it.entry()) || isState(it)).toList();
     int withRoom = countWithDiskRoom(task, commands);
     if (result.outcome() != Outcome.SUCCESS && !fit(steps, commands)) {
       String error =
@@ -126,6 +124,10 @@ final class Results {
       record(result, commands, verdict -> {});
       conclude(task, result, then);
     }
+  }
+
+  private static boolean isState(StepCommand command) {
+    return command.name().equals(StepNames.STATE);
   }
 
   private static boolean fit(Steps steps, List<StepCommand> commands) {

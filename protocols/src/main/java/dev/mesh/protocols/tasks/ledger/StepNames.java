@@ -11,11 +11,13 @@ import java.util.List;
  *   <tr><th>name</th><th>written by</th><th>value</th></tr>
  *   <tr><td>NAME</td><td>handler</td><td>the result of a step</td></tr>
  *   <tr><td>failed:X</td><td>handler</td><td>the failure of X that the handler has acted on</td></tr>
+ *   <tr><td>unseen:NAME:N</td><td>handler</td><td>a failure of a parallel step, or none when an
+ *       attempt has failed since; the highest N counts</td></tr>
  *   <tr><td>first:NAME</td><td>handler</td><td>the name of the entry that came first</td></tr>
  *   <tr><td>version:NAME</td><td>handler</td><td>none</td></tr>
  *   <tr><td>cancelled:</td><td>handler</td><td>the call at which the handler saw the cancel</td></tr>
  *   <tr><td>state:</td><td>handler</td><td>the latest published state</td></tr>
- *   <tr><td>begun:</td><td>handler</td><td>none; the first step may have had an effect</td></tr>
+ *   <tr><td>begun:</td><td>handler</td><td>none; the handler uses steps, so a cancel must reach it</td></tr>
  *   <tr><td>start:X</td><td>handler</td><td>see {@link Started}</td></tr>
  *   <tr><td>sleep:N, timer:NAME, retry:NAME:N</td><td>ledger</td><td>none; the timer is over</td></tr>
  *   <tr><td>run:N, child:NAME, after:ID</td><td>ledger</td><td>the result of another task</td></tr>
@@ -29,6 +31,7 @@ import java.util.List;
  */
 public final class StepNames {
   public static final String FAILED = "failed:";
+  public static final String UNSEEN = "unseen:";
   public static final String FIRST = "first:";
   public static final String VERSION = "version:";
   public static final String CANCELLED = "cancelled:";
@@ -52,9 +55,9 @@ public final class StepNames {
   public static final String OMITTED = "omitted:";
 
   private static final List<String> STORED_BY_HANDLER =
-      List.of(FAILED, FIRST, VERSION, CANCELLED, STATE, BEGUN);
+      List.of(FAILED, UNSEEN, FIRST, VERSION, CANCELLED, STATE, BEGUN);
   private static final List<String> HIDDEN =
-      List.of(START + SLEEP, START + TIMER, START + RUN, AFTER, BEGUN, EARLIER);
+      List.of(START + SLEEP, START + TIMER, START + RUN, AFTER, UNSEEN, BEGUN, EARLIER);
 
   /** Who writes an entry. Each author has room of its own in a history. */
   public enum Author {

@@ -247,9 +247,11 @@ final class LedgerRules implements Changes {
   public Verdict suspend(String id, long token, Wait wait, long until) {
     return change(
         accepting(id, token),
-        task ->
-            state.dependencies.await(
-                task.with(task.record().suspended(wait, until)), wait.task().stream().toList()));
+        task -> {
+          TaskRow next = entry.isStamped ? state.workflows.begun(task.fit()) : task;
+          return state.dependencies.await(
+              next.with(next.record().suspended(wait, until)), wait.task().stream().toList());
+        });
   }
 
   /** Returns a task if it is open and still accepts a fencing token. */

@@ -162,7 +162,7 @@ final class Workflows {
       return ended;
     }
     Optional<String> cleanup =
-        Optional.of(task.record()).filter(Workflows::needsCleanup).map(this::cleanUp);
+        needsCleanup(task) ? Optional.of(cleanUp(task.record())) : Optional.empty();
     childrenOf(task).forEach(child -> leave(child, cleanup.orElse(task.id())));
     return cleanup
         .map(
@@ -238,10 +238,19 @@ final class Workflows {
     return end.status() == Status.CANCELLED || end.status() == Status.EXPIRED;
   }
 
-  private static boolean needsCleanup(TaskRecord task) {
-    return task.steps().hasBegun()
-        && !task.steps().has(StepNames.CANCEL)
-        && !task.content().readKind().equals(Outcomes.NOTIFY_KIND);
+  private static boolean needsCleanup(TaskRow task) {
+    Steps steps = task.record().steps();
+    return (steps.hasBegun() || steps.awaits().isPresent() || task.ties().isContinued())
+        && !steps.has(StepNames.CANCEL)
+        && !task.kind().equals(Outcomes.NOTIFY_KIND);
+  }
+
+  /** Returns the task with a mark that its handler uses steps, unless its history shows that. */
+  TaskRow begun(TaskRow task) {
+    Steps steps = task.record().steps();
+    return steps.hasBegun()
+        ? task
+        : task.with(steps.plus(new Step(StepNames.BEGUN, entry.wall(), Bytes.EMPTY)));
   }
 
   /** Submits the task that cleans up after a stopped one, and returns its id. */
@@ -260,17 +269,28 @@ final class Workflows {
 
   /**
    * Cleans up after a task that was stopped in its first step. The ledger learns of that step only
-   * from the late report of the run, which saves every other workflow one commit.
+   * from the late report of the run, which saves every other workflow one commit. After a time-out,
+   * the task is still open, and gets the mark for a later cancel.
    */
   void reportedLate(String id, long token) {
+    state
+        .find(id)
+        .filter(it -> it.record().isOpen() && hasToken(it.record(), token))
+        .ifPresent(it -> state.replace(it, begun(it)));
     state
         .ended
         .find(id)
         .filter(it -> isStop(it.end().orElseThrow()) && it.content().hasPayload())
-        .filter(it -> it.award().filter(award -> award.token() == token).isPresent())
+        .filter(it -> hasToken(it, token))
+        // With the results of predecessors in its history, a handler reports before its first step.
+        .filter(it -> it.content().readSpec().after().isEmpty())
         .filter(it -> !it.steps().has(StepNames.CLEANUP) && !it.steps().has(StepNames.CANCEL))
         .filter(any -> !state.isKnown(id + CLEANUP_SUFFIX))
         .ifPresent(it -> cleanUp(it.withData(it.content().payload(), Steps.NONE)));
+  }
+
+  private static boolean hasToken(TaskRecord task, long token) {
+    return task.award().filter(it -> it.token() == token).isPresent();
   }
 
   // ---- continuing as new

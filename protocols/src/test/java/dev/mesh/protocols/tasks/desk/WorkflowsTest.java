@@ -186,7 +186,8 @@ class WorkflowsTest {
     await(run, "signal:add");
 
     AwardedTask next = desk.award(A);
-    assertEquals(List.of("sent:add:s1", "signal:add", "sent:add:s2", "signal:add:2"), names(next));
+    assertEquals(
+        List.of("sent:add:s1", "signal:add", "sent:add:s2", "signal:add:2", "begun:"), names(next));
     assertEquals("pear", value(next, "signal:add:2"));
   }
 
@@ -270,6 +271,24 @@ class WorkflowsTest {
     assertEquals("t", value(desk.award(A), "cancel:"));
     desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
     assertEquals(1, desk.state.kinds().openTasks());
+  }
+
+  @Test
+  void aLateReportWithNothingButAStateStartsNoCleanup() {
+    AwardedTask run = start("t");
+    cancel("t");
+    desk.end(
+        A, run, Outcome.SUCCESS, Bytes.EMPTY, new StepCommand.Store("state:", Bytes.utf8("1")));
+    assertEquals(0, desk.state.kinds().openTasks());
+  }
+
+  @Test
+  void aTaskWithPredecessorsThatIsCancelledBeforeItsFirstStepGetsNoCleanup() {
+    desk.complete(A, start("before"));
+    AwardedTask run = start("t", spec().after("before"));
+    cancel("t");
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
+    assertEquals(0, desk.state.kinds().openTasks());
   }
 
   // ---- other workers, and attempts

@@ -37,9 +37,19 @@ final class ExceptionCopies {
           "java.util.UUID",
           "java.util.Currency",
           "java.util.ArrayList",
-          "java.util.Collections$EmptyList",
+          "java.util.Arrays$ArrayList",
+          "java.util.HashMap",
+          "java.util.HashSet",
+          "java.util.LinkedHashMap",
+          "java.util.LinkedHashSet",
+          "java.util.TreeMap",
+          "java.util.TreeSet",
+          "java.util.Map$Entry",
+          "java.util.Collections$Empty",
+          "java.util.Collections$Singleton",
+          "java.util.Collections$Unmodifiable",
           "java.util.CollSer",
-          "java.util.ImmutableCollections$List");
+          "java.util.ImmutableCollections$");
 
   private ExceptionCopies() {}
 
@@ -61,7 +71,7 @@ final class ExceptionCopies {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new Writer(bytes)) {
       out.writeObject(failure);
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException e) {
       return Optional.empty();
     }
     return Optional.of(bytes.toByteArray()).filter(it -> it.length <= MAX_BYTES);
@@ -72,7 +82,7 @@ final class ExceptionCopies {
     try (ObjectInputStream in =
         new Reader(new ByteArrayInputStream(Base64.getDecoder().decode(base64)), loader)) {
       return in.readObject() instanceof Throwable copy ? Optional.of(copy) : Optional.empty();
-    } catch (IOException | ClassNotFoundException | IllegalArgumentException e) {
+    } catch (IOException | ClassNotFoundException | RuntimeException e) {
       return Optional.empty();
     }
   }

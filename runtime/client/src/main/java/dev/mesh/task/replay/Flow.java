@@ -137,7 +137,7 @@ final class Flow {
     hasSeenCancel = true;
     Cancelled cancelled = new Cancelled("the task was cancelled, or has expired");
     for (StepWork step : steps.all()) {
-      if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.hasEnded(step)) {
+      if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.isSettled(step)) {
         steps.giveUp(step);
         step.failure = Optional.of(new StepWork.Failure(cancelled, history.nextPosition()));
       }
@@ -156,7 +156,7 @@ final class Flow {
     }
     Optional<Integer> result = history.find(name).map(Entry::position);
     if (awaitable instanceof StepWork step) {
-      return result.or(() -> step.failure.map(StepWork.Failure::position));
+      return isCancelDue() ? result : result.or(() -> step.failure.map(StepWork.Failure::position));
     } else if (isCancelDue()) {
       // The cancel came before any later event, and has caused the ends of the children.
       return result.filter(it -> it < history.find(StepNames.CANCEL).orElseThrow().position());
@@ -266,7 +266,7 @@ final class Flow {
     }
     Optional<Entry> stored = history.find(StepNames.FAILED + name);
     if (stored.isPresent()) {
-      return Optional.of(failures.restore(name, stored.get().value(), end));
+      return Optional.of(failures.restore(name, stored.get().value()));
     } else if (history.has(name)) {
       return Optional.empty();
     }
@@ -284,10 +284,10 @@ final class Flow {
 
   /** Waits for an outcome, and returns the result or throws the failure. */
   Bytes get(Awaitable awaitable) throws Exception {
+    awaitAny(awaitable.entry(), List.of(awaitable));
     if (awaitable instanceof Awaitable.Signal signal) {
       signal.take();
     }
-    awaitAny(awaitable.entry(), List.of(awaitable));
     return resultOf(awaitable);
   }
 
@@ -347,6 +347,8 @@ final class Flow {
         steps.giveUp(loser);
       } else if (i == first && awaitables.get(i) instanceof Awaitable.Signal signal) {
         signal.take();
+      } else if (awaitables.get(i) instanceof StepWork winner) {
+        steps.want(winner);
       }
     }
     return first;

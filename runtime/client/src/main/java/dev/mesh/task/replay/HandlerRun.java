@@ -109,7 +109,7 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   }
 
   private RunOutput report(Throwable failure) {
-    if (failure instanceof Cancelled && isCleanup) {
+    if (isCleanup && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)) {
       try {
         return report(Outcome.SUCCESS, call(() -> flow.complete(Bytes.EMPTY)));
       } catch (Throwable other) {
@@ -144,6 +144,9 @@ public final class HandlerRun extends StepCalls implements TaskContext {
     try {
       if (end.decision().isEmpty()) {
         steps.drain();
+        if (outcome.isFailure()) {
+          steps.dropUnseenFailures();
+        }
       }
       List<StepRequest> requests = history.takeUnsent(output.length());
       boolean isUnknown = requests.isEmpty() && flow.hasUnknownStep();

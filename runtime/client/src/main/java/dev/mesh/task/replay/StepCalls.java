@@ -46,7 +46,7 @@ abstract class StepCalls implements DurableSteps {
   final RunHistory history;
   final StepRunner steps;
   final RunEnd end = new RunEnd();
-  final StoredFailures failures = new StoredFailures();
+  final StoredFailures failures = new StoredFailures(end);
   final Flow flow;
 
   /** The thread that is inside a call now. */
@@ -61,7 +61,7 @@ abstract class StepCalls implements DurableSteps {
   StepCalls(RunInput task, RunHost host) {
     this.task = task;
     this.history = new RunHistory(task.history(), host);
-    this.steps = new StepRunner(history, host);
+    this.steps = new StepRunner(history, host, failures, end);
     this.flow = new Flow(task, host, history, steps, end, failures);
   }
 
@@ -188,9 +188,8 @@ abstract class StepCalls implements DurableSteps {
     return quietCall(
         () -> {
           Awaitable signal = awaitableSignal(name);
-          String key = next(name + ":");
-          Awaitable timer = startTimer(StepNames.TIMER + key, timeout);
-          return flow.first(StepNames.FIRST + key, List.of(signal, timer)) == 0
+          Awaitable timer = startTimer(next(StepNames.TIMER + name + ":"), timeout);
+          return flow.first(next(StepNames.FIRST + name + ":"), List.of(signal, timer)) == 0
               ? Optional.of(flow.get(signal).toArray())
               : Optional.empty();
         });

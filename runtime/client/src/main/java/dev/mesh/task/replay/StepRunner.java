@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.PermanentFailure;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -28,10 +30,13 @@ final class StepRunner {
   private static final int MAX_PARALLEL = 32;
 
   /** The end of a step's work: a result, or else a failure. */
-  private record Done(StepWork step, Optional<Bytes> result, Optional<Throwable> failure) {}
+  private record Done(
+      StepWork step, boolean isParallel, Optional<Bytes> result, Optional<Throwable> failure) {}
 
   private final RunHistory history;
   private final RunHost host;
+  private final StoredFailures failures;
+  private final RunEnd runEnd;
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
   private final List<StepWork> paused = new ArrayList<>();
@@ -43,9 +48,11 @@ final class StepRunner {
 
   private volatile boolean isClosed;
 
-  StepRunner(RunHistory history, RunHost host) {
+  StepRunner(RunHistory history, RunHost host, StoredFailures failures, RunEnd runEnd) {
     this.history = history;
     this.host = host;
+    this.failures = failures;
+    this.runEnd = runEnd;
   }
 
   /** Returns the steps of this run, in the order of their starts. */
@@ -59,19 +66,39 @@ final class StepRunner {
     while (history.has(StepNames.START + step.retryTimer(step.retried + 1))) {
       history.replay(step.retryTimer(++step.retried));
     }
+    while (history.has(step.unseenEntry(step.unseen + 1))) {
+      history.replay(step.unseenEntry(++step.unseen));
+    }
+    step.failure =
+        unseenFailure(step)
+            .map(it -> new StepWork.Failure(failures.read(step.name, it.value()), it.position()));
     want(step);
   }
 
-  boolean hasEnded(StepWork step) {
-    return step.failure.isPresent()
-        || history.has(step.name)
-        || history.has(StepNames.FAILED + step.name);
+  /** Returns whether the outcome of a step is stored for good. */
+  boolean isSettled(StepWork step) {
+    return history.has(step.name) || history.has(StepNames.FAILED + step.name);
+  }
+
+  private Optional<RunHistory.Entry> unseenFailure(StepWork step) {
+    return step.unseen == 0 || isSettled(step)
+        ? Optional.empty()
+        : history.find(step.unseenEntry(step.unseen)).filter(it -> !it.value().isEmpty());
+  }
+
+  /** Lets the next attempt run each step again whose failure the handler has not acted on. */
+  void dropUnseenFailures() throws InterruptedException {
+    for (StepWork step : all) {
+      if (unseenFailure(step).isPresent()) {
+        history.store(step.unseenEntry(++step.unseen), Bytes.EMPTY);
+      }
+    }
   }
 
   /** Lets a step run, unless it has ended. */
   void want(StepWork step) {
     step.isWanted = true;
-    if (step.state == State.IDLE && !hasEnded(step)) {
+    if (step.state == State.IDLE && step.failure.isEmpty() && !isSettled(step)) {
       boolean isDue = step.retried == 0 || history.has(step.retryTimer(step.retried));
       step.state = isDue ? State.QUEUED : State.PAUSED;
       (isDue ? queued : paused).add(step);
@@ -125,21 +152,27 @@ final class StepRunner {
 
   /** Does the work of a step on this thread. */
   void runHere(StepWork step) {
-    done.add(attempt(step));
+    done.add(attempt(step, false));
   }
 
   void runInParallel(StepWork step) {
-    host.execute(
-        () -> {
-          if (enter()) {
-            Done end = attempt(step);
-            leave();
-            done.add(end);
-          }
-        });
+    try {
+      host.execute(
+          () -> {
+            if (enter()) {
+              Done end = attempt(step, true);
+              leave();
+              done.add(end);
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      // This is no failure of the step, so the handler must not catch it.
+      String why = "the worker has no thread for step '%s'; it may be stopping";
+      throw runEnd.leave(Outcome.FAILURE, Bytes.utf8(why.formatted(step.name)));
+    }
   }
 
-  private Done attempt(StepWork step) {
+  private Done attempt(StepWork step, boolean isParallel) {
     try {
       byte[] result = host.inStep(step.name, step.body);
       if (result == null) {
@@ -149,9 +182,9 @@ final class StepRunner {
             "the result of step '%s' has %d bytes, more than %d; store it elsewhere and return its name"
                 .formatted(step.name, result.length, Steps.MAX_VALUE_BYTES));
       }
-      return new Done(step, Optional.of(Bytes.wrap(result.clone())), Optional.empty());
+      return new Done(step, isParallel, Optional.of(Bytes.wrap(result.clone())), Optional.empty());
     } catch (Throwable failure) {
-      return new Done(step, Optional.empty(), Optional.of(failure));
+      return new Done(step, isParallel, Optional.empty(), Optional.of(failure));
     }
   }
 
@@ -212,6 +245,10 @@ final class StepRunner {
     Throwable failure = end.failure().orElseThrow();
     if (step.retried >= step.retries || isFinal(StoredFailures.unwrap(failure))) {
       step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
+      if (end.isParallel()) {
+        // The handler may wait for other things first, and the step must not run after each wait.
+        history.store(step.unseenEntry(++step.unseen), StoredFailures.toJson(failure));
+      }
       return;
     }
     step.retried++;

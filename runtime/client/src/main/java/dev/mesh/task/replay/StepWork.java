@@ -16,7 +16,7 @@ final class StepWork implements Awaitable {
     PAUSED
   }
 
-  /** A failure of this run, which is not in the history. */
+  /** A failure that the handler has not acted on, so that a retry of the task may undo it. */
   record Failure(Throwable thrown, int position) {}
 
   final String name;
@@ -42,6 +42,9 @@ final class StepWork implements Awaitable {
 
   Optional<Failure> failure = Optional.empty();
 
+  /** The number of the step's entries {@link StepNames#UNSEEN}. */
+  int unseen;
+
   StepWork(String name, Callable<byte[]> body, int retries, Backoff backoff) {
     this.name = name;
     this.body = body;
@@ -57,5 +60,9 @@ final class StepWork implements Awaitable {
   /** Returns the entry of the timer before a retry, which is counted from 1. */
   String retryTimer(int retry) {
     return StepNames.RETRY + name + ":" + retry;
+  }
+
+  String unseenEntry(int number) {
+    return StepNames.UNSEEN + name + ":" + number;
   }
 }

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
@@ -29,7 +28,12 @@ final class StoredFailures {
   /** The failures that every later run gets, too. */
   private final Map<String, Throwable> stored = new HashMap<>();
 
+  private final RunEnd end;
   private ClassLoader loader = StoredFailures.class.getClassLoader();
+
+  StoredFailures(RunEnd end) {
+    this.end = end;
+  }
 
   /** Sets the class loader that knows the handler's exceptions. */
   void loadClassesWith(ClassLoader handlers) {
@@ -53,7 +57,7 @@ final class StoredFailures {
     seen.clear();
   }
 
-  private static Bytes toJson(Throwable failure) {
+  static Bytes toJson(Throwable failure) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     String message = failure.getMessage();
     json.put("message", message == null ? null : RunTexts.shortenError(message));
@@ -62,29 +66,31 @@ final class StoredFailures {
     return JsonValues.write(json);
   }
 
+  /** Returns the failure that an earlier run has acted on. */
+  Throwable restore(String step, Bytes entry) {
+    return stored.computeIfAbsent(step, any -> read(step, entry));
+  }
+
   /** Returns the failure of an entry, or ends the run if this code does not have its class. */
-  Throwable restore(String step, Bytes entry, RunEnd end) {
-    if (!stored.containsKey(step)) {
-      JsonNode json = JsonValues.read(entry, JsonNode.class);
-      String type = json.path("type").asText();
-      Optional<Throwable> failure =
-          ExceptionCopies.read(json.path("java").asText(), loader)
-              .or(() -> ExceptionCopies.create(type, json.path("message").textValue(), loader));
-      if (failure.isEmpty()) {
-        throw end.wrongVersion(
-            "an earlier run has caught a %s from '%s', which this code cannot create again; keep that class, give it a constructor that takes the message, and retry this task"
-                .formatted(type, step));
-      }
-      stored.put(step, failure.get());
-    }
-    return stored.get(step);
+  Throwable read(String step, Bytes entry) {
+    JsonNode json = JsonValues.read(entry, JsonNode.class);
+    String type = json.path("type").asText();
+    return ExceptionCopies.read(json.path("java").asText(), loader)
+        .or(() -> ExceptionCopies.create(type, json.path("message").textValue(), loader))
+        .orElseThrow(
+            () ->
+                end.wrongVersion(
+                    "an earlier run has got a %s from '%s', which this code cannot create again; keep that class, give it a constructor that takes the message, and retry this task"
+                        .formatted(type, step)));
   }
 
   /** Returns whether a failure is or wraps a stored one, so that a retry would end the same way. */
   boolean comesAgain(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .limit(MAX_CAUSES)
-        .anyMatch(stored::containsValue);
+    return withCauses(failure).anyMatch(stored::containsValue);
+  }
+
+  static Stream<Throwable> withCauses(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
   }
 
   /** Returns the exception that futures have wrapped. */

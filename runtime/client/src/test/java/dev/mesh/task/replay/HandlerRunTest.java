@@ -1,0 +1,228 @@
+package dev.mesh.task.replay;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Parallel steps on real threads. The tests of the test kit have the other rules of a run. */
+class HandlerRunTest {
+  private static final long WAIT_SECONDS = 30;
+
+  private interface Script {
+    Object run(TaskContext steps) throws Exception;
+  }
+
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final List<Steps.Step> history = new CopyOnWriteArrayList<>();
+  private final Semaphore hanging = new Semaphore(0);
+  private final Semaphore interrupted = new Semaphore(0);
+  private final HandlerRun run =
+      new HandlerRun(
+          new RunInput("t", "order", Bytes.EMPTY, 1, 1, Optional.empty(), HistoryPage.EMPTY, 1_000),
+          new Host());
+
+  /** Keeps only the names of the entries. The test ends the timers. */
+  private final class Host implements RunHost {
+    @Override
+    public void store(List<StepRequest> requests) {
+      entriesOf(requests).forEach(HandlerRunTest.this::add);
+    }
+
+    @Override
+    public HistoryPage read(int from) {
+      return new HistoryPage(history.stream().skip(from).toList(), false);
+    }
+
+    @Override
+    public void execute(Runnable work) {
+      threads.execute(work);
+    }
+
+    @Override
+    public String describe(Throwable failure) {
+      return failure.getMessage();
+    }
+
+    @Override
+    public void progress(String note) {}
+
+    @Override
+    public void print(String text) {}
+  }
+
+  @AfterEach
+  void stopThreads() {
+    threads.shutdownNow();
+  }
+
+  private void add(String entry) {
+    history.add(new Steps.Step(entry, 0, Bytes.EMPTY));
+  }
+
+  private static List<String> entriesOf(List<StepRequest> requests) {
+    return requests.stream().map(it -> ((StepRequest.Plain) it).command().entry()).toList();
+  }
+
+  private RunOutput runHere(Script script) {
+    return run.run(
+        steps -> CompletableFuture.completedStage(Bytes.utf8("" + script.run(steps)).toArray()));
+  }
+
+  private Future<RunOutput> begin(Script script) {
+    return threads.submit(() -> runHere(script));
+  }
+
+  private static RunOutput endOf(Future<RunOutput> run) throws Exception {
+    return run.get(WAIT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private static void await(Semaphore events, int count) throws InterruptedException {
+    assertTrue(events.tryAcquire(count, WAIT_SECONDS, TimeUnit.SECONDS));
+  }
+
+  private static Step<String> step(String name, Callable<String> work) {
+    return Step.of(name, String.class, work);
+  }
+
+  private String hang() throws InterruptedException {
+    hanging.release();
+    try {
+      new CountDownLatch(1).await();
+      return "never";
+    } finally {
+      interrupted.release();
+    }
+  }
+
+  @Test
+  void parallelStepsOverlap() throws Exception {
+    CyclicBarrier meeting = new CyclicBarrier(3);
+    Script script =
+        steps -> {
+          List<Pending<String>> all = new ArrayList<>();
+          for (String name : List.of("a", "b", "c")) {
+            all.add(steps.start(step(name, () -> meeting.await() >= 0 ? name : "")));
+          }
+          return steps.all(all);
+        };
+    assertEquals("[a, b, c]", endOf(begin(script)).output().asUtf8());
+  }
+
+  @Test
+  void aTimerComesBeforeASlowStepWhichIsThenInterrupted() throws Exception {
+    Future<RunOutput> end =
+        begin(
+            steps -> {
+              Pending<Void> late = steps.timer("late", Duration.ofHours(1));
+              return steps.first("race", List.of(steps.start(step("slow", this::hang)), late))
+                  == late;
+            });
+    await(hanging, 1);
+    add("timer:late");
+    assertEquals("true", endOf(end).output().asUtf8());
+    assertEquals(List.of("first:race"), entriesOf(endOf(end).requests()));
+    await(interrupted, 1);
+  }
+
+  @Test
+  void aSignalDuringAStepComesBeforeTheEndOfThatStep() throws Exception {
+    Step<String> slow =
+        step(
+            "slow",
+            () -> {
+              add("signal:stop");
+              return "done";
+            });
+    Script script =
+        steps -> {
+          Pending<byte[]> stop = steps.nextSignal("stop");
+          return steps.first("race", List.of(steps.start(slow), stop)) == stop;
+        };
+    assertEquals("true", endOf(begin(script)).output().asUtf8());
+  }
+
+  @Test
+  void aStopInterruptsAllStepsAndReportsNoFailure() throws Exception {
+    Future<RunOutput> end =
+        begin(
+            steps -> {
+              try {
+                return steps.all(
+                    List.of(
+                        steps.start(step("a", this::hang)), steps.start(step("b", this::hang))));
+              } catch (Exception e) {
+                return steps.step("undo", String.class, () -> "undone");
+              }
+            });
+    await(hanging, 2);
+    run.stop();
+    await(interrupted, 2);
+    assertEquals(Outcome.STEP, endOf(end).outcome());
+    assertEquals(List.of("begun:"), entriesOf(endOf(end).requests()));
+    assertEquals(List.of(), history);
+  }
+
+  @Test
+  void aFailedAttemptKeepsTheResultOfAStepThatWasStillRunning() throws Exception {
+    CountDownLatch hasFailed = new CountDownLatch(1);
+    Script script =
+        steps -> {
+          steps.start(step("slow", () -> "" + hasFailed.await(WAIT_SECONDS, TimeUnit.SECONDS)));
+          try {
+            return steps
+                .start(
+                    step(
+                        "broken",
+                        () -> {
+                          throw new IOException("broken");
+                        }))
+                .get();
+          } finally {
+            hasFailed.countDown();
+          }
+        };
+    RunOutput end = endOf(begin(script));
+    assertEquals(Outcome.FAILURE, end.outcome());
+    assertTrue(entriesOf(end.requests()).contains("slow"));
+  }
+
+  @Test
+  void aWorkerWithoutThreadsFailsTheAttemptAndNotTheStep() {
+    threads.shutdown();
+    RunOutput end =
+        runHere(
+            steps -> {
+              try {
+                return steps.all(
+                    List.of(steps.start(step("a", () -> "")), steps.start(step("b", () -> ""))));
+              } catch (Exception e) {
+                return "compensated";
+              }
+            });
+    assertEquals(Outcome.FAILURE, end.outcome());
+    assertTrue(end.output().asUtf8().contains("no thread for step 'a'"));
+  }
+}
