@@ -304,6 +304,7 @@
                 <sourceFileInclude>dev/mesh/task/schedule/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/task/steps/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/testkit/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/testkit/workflow/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/persistence/ReplicatedLogException.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/persistence/replicated/JournalRefusedException.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/persistence/replicated/ReplicatedReadJournal.java</sourceFileInclude>

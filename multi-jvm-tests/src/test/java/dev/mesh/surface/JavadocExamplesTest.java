@@ -39,7 +39,8 @@ class JavadocExamplesTest {
           "task/Task",
           "task/Tasks",
           "task/schedule/Schedules",
-          "testkit/MeshTest");
+          "testkit/MeshTest",
+          "testkit/workflow/WorkflowKit");
   private static final List<String> MODULES =
       List.of("protocols", "persistence", "runtime/client", "runtime/peer", "multi-jvm-tests");
   private static final Pattern EXAMPLE =

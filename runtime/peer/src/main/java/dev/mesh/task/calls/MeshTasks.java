@@ -7,8 +7,6 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ledger.StepNames;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -19,7 +17,6 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskSearch;
-import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
@@ -107,7 +104,8 @@ public final class MeshTasks implements Tasks {
 
   /** Submits a task, unless the mesh has it already, and waits for its result. */
   private CompletionStage<TaskResult> awaitEnd(Task task) {
-    return open(task, true, Optional.empty()).thenApply(answer -> result(TaskViews.found(answer)));
+    return open(task, true, Optional.empty())
+        .thenApply(answer -> TaskViews.result(TaskViews.found(answer)));
   }
 
   /**
@@ -116,20 +114,6 @@ public final class MeshTasks implements Tasks {
    */
   private static Optional<Task> notification(Task task) {
     return task.relations().notifyUrl().map(url -> Notification.after(task, url));
-  }
-
-  private static TaskResult result(TaskView task) {
-    if (task.result().isEmpty()) {
-      throw new TasksException(
-          Code.NOT_COMPLETED,
-          "task '%s' %s%s%s"
-              .formatted(
-                  task.id(),
-                  task.status() == TaskStatus.CANCELLED ? "was " : "",
-                  task.status().text(),
-                  task.error().map(error -> ": " + error).orElse("")));
-    }
-    return new TaskResult(task.id(), task.result().get(), task.peer(), task.attempt());
   }
 
   @Override
@@ -299,19 +283,7 @@ public final class MeshTasks implements Tasks {
             ledgers.ledgerOf(id),
             number -> new Call.Signal(number, id, name, signalId, copy),
             Duration.ZERO)
-        .thenApply(answer -> signalled((Answer.Found) answer, name, signalId));
-  }
-
-  private static TaskView signalled(Answer.Found answer, String name, Optional<String> signalId) {
-    TaskView task = TaskViews.of(answer.task(), true);
-    String entry = signalId.map(it -> StepNames.sent(name, it)).orElse(Step.signalName(name));
-    if (task.status().terminal() && !answer.task().record().steps().has(entry)) {
-      throw new TasksException(
-          Code.CONFLICT,
-          "task '%s' ended as %s before the signal '%s' came"
-              .formatted(task.id(), task.status().text(), name));
-    }
-    return task;
+        .thenApply(answer -> TaskViews.signalled((Answer.Found) answer, name, signalId));
   }
 
   private CompletionStage<TaskView> change(String id, Function<Long, Call> make) {

@@ -14,10 +14,12 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Note;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TaskView.Attempt;
 import dev.mesh.task.TaskView.Output;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.service.VerifiedTask;
 import java.time.Instant;
@@ -97,6 +99,34 @@ public final class TaskViews {
   /** Returns the task in an answer, or throws if the answer is a refusal. */
   static TaskView found(Answer answer) {
     return of(((Answer.Found) LedgerClient.accepted(answer)).task(), true);
+  }
+
+  /** Returns the result of an ended task, or throws if it has none. */
+  public static TaskResult result(TaskView task) {
+    if (task.result().isEmpty()) {
+      throw new TasksException(
+          TasksException.Code.NOT_COMPLETED,
+          "task '%s' %s%s%s"
+              .formatted(
+                  task.id(),
+                  task.status() == TaskStatus.CANCELLED ? "was " : "",
+                  task.status().text(),
+                  task.error().map(error -> ": " + error).orElse("")));
+    }
+    return new TaskResult(task.id(), task.result().get(), task.peer(), task.attempt());
+  }
+
+  /** Returns the task that a signal was sent to, or throws if the signal came too late. */
+  public static TaskView signalled(Answer.Found answer, String name, Optional<String> signalId) {
+    TaskView task = of(answer.task(), true);
+    String entry = signalId.map(it -> StepNames.sent(name, it)).orElse(Steps.Step.signalName(name));
+    if (task.status().terminal() && !answer.task().record().steps().has(entry)) {
+      throw new TasksException(
+          TasksException.Code.CONFLICT,
+          "task '%s' ended as %s before the signal '%s' came"
+              .formatted(task.id(), task.status().text(), name));
+    }
+    return task;
   }
 
   private static Optional<String> lastError(TaskRecord task) {

@@ -1,0 +1,138 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Ring;
+import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Moment;
+import dev.mesh.protocols.tasks.desk.Desk;
+import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+
+/** The core of a ledger, with a log that commits at once and a clock that its caller moves. */
+class KitLedger {
+  /** The name of the only caller and worker. */
+  static final PeerId PEER = new PeerId("test-kit");
+
+  private static final long SPACE_BYTES = 1L << 40;
+  private static final WorkerLiveness NO_PEERS = new WorkerLiveness(Map.of(), Map.of(), Map.of());
+
+  private final HeapRows rows = new HeapRows();
+  private final DeskSettings settings;
+  private LedgerState state = new LedgerState(rows);
+  private Desk desk;
+  private long nowMillis;
+  private long calls;
+
+  /** Creates a ledger with the default back-off of a mesh. */
+  KitLedger(long nowMillis, long retentionMillis) {
+    this.nowMillis = nowMillis;
+    this.settings =
+        new DeskSettings(
+            SPACE_BYTES,
+            SPACE_BYTES,
+            retentionMillis,
+            retentionMillis,
+            SPACE_BYTES,
+            200,
+            30_000,
+            0);
+    this.desk = newDesk();
+  }
+
+  private Desk newDesk() {
+    HashPlacement ring = new HashPlacement(Ring.of(Map.of(PEER, "")));
+    // The greatest random number makes each back-off as long as the task says.
+    return new Desk(state, LedgerId.ONLY, settings, ring, bound -> bound - 1, moment());
+  }
+
+  private Moment moment() {
+    return new Moment(nowMillis, nowMillis);
+  }
+
+  final long nowMillis() {
+    return nowMillis;
+  }
+
+  final LedgerState state() {
+    return state;
+  }
+
+  final Desk desk() {
+    return desk;
+  }
+
+  /** Makes the call with the next number, and returns its answer. */
+  final Answer call(LongFunction<Call> numbered) {
+    return answer(numbered.apply(++calls));
+  }
+
+  /** Returns the answer to a call that does not wait. Tests of the kit inject faults here. */
+  Answer answer(Call call) {
+    desk.receive(PEER, call, moment());
+    commit();
+    Desk.Output output = desk.takeOutput();
+    List<Answer> answers = new ArrayList<>(output.answers().getOrDefault(PEER, List.of()));
+    output.reads().forEach(it -> answers.add(it.answer().get()));
+    return answers.stream().filter(it -> it.call() == call.number()).findFirst().orElseThrow();
+  }
+
+  final void commit() {
+    for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
+      desk.committed(state.apply(entry.get()));
+    }
+  }
+
+  /** Moves the clock, and lets the ledger do what is due then. */
+  final void skipTo(long millis) {
+    nowMillis = Math.max(nowMillis, millis);
+    desk.tick(NO_PEERS, moment());
+    desk.forgetOld(moment());
+    commit();
+  }
+
+  /** Returns the next time at which something is due; empty if only a call can change anything. */
+  final OptionalLong nextEventMillis() {
+    checkpoint(); // only the rows have all places of the lines
+    Position present = Position.FIRST.dueAt(nowMillis + 1);
+    LongStream places =
+        state.lines().stored().stream()
+            .flatMap(line -> state.lines().read(line, present, 1).stream())
+            .mapToLong(Position::due);
+    LongStream timeouts = state.heldTasks().stream().mapToLong(KitLedger::timeoutAt);
+    return LongStream.concat(places, timeouts)
+        .filter(it -> it > nowMillis && it < Long.MAX_VALUE)
+        .min();
+  }
+
+  private static long timeoutAt(TaskRecord held) {
+    long timeout = held.content().readSpec().attempts().timeoutMillis();
+    return timeout == 0 ? Long.MAX_VALUE : held.award().orElseThrow().at() + timeout;
+  }
+
+  private void checkpoint() {
+    state.checkpoint(rows::write);
+    state.checkpointWritten();
+  }
+
+  /** Goes on with a new desk and with the state in the rows, as the next leader does. */
+  final void changeLeader() {
+    checkpoint();
+    desk.close();
+    state = new LedgerState(rows);
+    desk = newDesk();
+  }
+}

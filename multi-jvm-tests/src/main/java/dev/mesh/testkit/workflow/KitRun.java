@@ -1,0 +1,141 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.RunHost;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.service.StepCommands;
+import dev.mesh.task.service.TaskContents;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+
+/** Hosts one run of a handler. Parallel steps run one after the other, on the handler's thread. */
+final class KitRun implements RunHost {
+  private final AwardedTask task;
+  private final KitLedger ledger;
+  private final StepCommands commands;
+  private final ReplayCheck check;
+  private final HandlerRun run;
+
+  private Optional<Throwable> failure = Optional.empty();
+  private boolean isCutShort;
+
+  KitRun(AwardedTask claimed, KitLedger ledger, StepCommands commands, ReplayCheck check) {
+    this.task = AwardedTask.of(ledger.state().heldTask(claimed.id()).orElseThrow().record());
+    this.ledger = ledger;
+    this.commands = commands;
+    this.check = check;
+    String kind = task.content().readKind();
+    long deadline = task.content().readSpec().deadline();
+    this.run =
+        new HandlerRun(TaskContents.inputOf(task, kind, deadline, KitWorker.MAX_PAYLOAD), this);
+  }
+
+  /** Runs the handler and reports its end. Returns false if it must run again from its top. */
+  boolean run(TaskHandler handler) {
+    check.beginRun(history());
+    RunOutput end = run.run(handler);
+    if (!run.isStopped() && end.outcome() != Outcome.STEP && check.replaysBefore(end)) {
+      isCutShort = true;
+      report(new RunOutput(Outcome.STEP, Bytes.EMPTY, end.requests()));
+    } else if (!isCutShort && (end.outcome() != Outcome.STEP || !end.requests().isEmpty())) {
+      report(end);
+    }
+    check.throwIfDifferent();
+    return !isCutShort || held().isEmpty();
+  }
+
+  private Answer report(RunOutput output) {
+    Result result = commands.resultOf(task.id(), task.token(), output);
+    return ledger.call(number -> new Call.Finish(number, result));
+  }
+
+  private Optional<TaskRecord> held() {
+    return ledger
+        .state()
+        .heldTask(task.id())
+        .map(TaskRow::record)
+        .filter(it -> it.accepts(task.token()));
+  }
+
+  Steps history() {
+    return held().map(TaskRecord::steps).orElse(Steps.NONE);
+  }
+
+  Optional<Throwable> failure() {
+    return failure;
+  }
+
+  void stopIfRevoked() {
+    if (held().isEmpty()) {
+      run.stop();
+    }
+  }
+
+  // ---- for the handler's run
+
+  @Override
+  public void store(List<StepRequest> requests) {
+    check.stores(requests);
+    accepted(report(new RunOutput(Outcome.STEP, Bytes.EMPTY, requests)));
+  }
+
+  @Override
+  public HistoryPage read(int from) {
+    Answer answer = ledger.call(it -> new Call.ReadSteps(it, task.id(), task.token(), from));
+    Answer.History page = (Answer.History) accepted(answer);
+    return new HistoryPage(page.steps(), page.isCut());
+  }
+
+  private static Answer accepted(Answer answer) {
+    if (answer instanceof Answer.Refused refused) {
+      throw new CancellationException(refused.message());
+    }
+    return answer;
+  }
+
+  @Override
+  public void execute(Runnable work) {
+    work.run();
+  }
+
+  @Override
+  public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
+    if (check.replaysBefore(name)) {
+      isCutShort = true;
+      run.stop();
+      throw new CancellationException("the handler runs again from its top");
+    }
+    return work.call();
+  }
+
+  @Override
+  public String describe(Throwable thrown) {
+    failure = Optional.of(thrown);
+    return Failures.describe(thrown);
+  }
+
+  @Override
+  public void progress(String note) {
+    ledger.call(number -> new Call.Progress(number, task.id(), task.token(), Optional.of(note)));
+  }
+
+  @Override
+  public void print(String text) {
+    System.out.print(text);
+  }
+}

@@ -1,0 +1,118 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.service.StepCommands;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Claims one task after the other, and runs its handler on the calling thread. */
+final class KitWorker {
+  static final String SESSION = "test-kit";
+
+  /** The default of {@code mesh.tasks.max-payload}. */
+  static final int MAX_PAYLOAD = Steps.MAX_VALUE_BYTES;
+
+  /** A run takes about as long as the replay of this many entries. */
+  private static final int EFFORT_OF_RUN = 100;
+
+  private final KitLedger ledger;
+  private final boolean replaysEveryStep;
+  private final Map<String, TaskHandler> handlers = new HashMap<>();
+  private final Set<String> capabilities = new HashSet<>();
+  private final StepCommands commands = new StepCommands(this::admit);
+
+  /** The last exception of each task, for its stack trace. */
+  private final Map<String, Throwable> failures = new HashMap<>();
+
+  /** The runs that have begun and not ended, the latest first. A step may let other tasks run. */
+  private final Deque<KitRun> runs = new ArrayDeque<>();
+
+  private long effort;
+
+  KitWorker(KitLedger ledger, boolean replaysEveryStep) {
+    this.ledger = ledger;
+    this.replaysEveryStep = replaysEveryStep;
+  }
+
+  void handle(String kind, TaskHandler handler) {
+    handlers.put(kind, handler);
+  }
+
+  boolean handles(String kind) {
+    return handlers.containsKey(kind);
+  }
+
+  /** Takes on the capabilities that a new task needs. Returns why a mesh would refuse the task. */
+  Optional<TasksException> admit(Task task) {
+    capabilities.addAll(task.peer().capabilities());
+    return tooLarge("the payload of task '%s'".formatted(task.id()), task.payload().length());
+  }
+
+  static Optional<TasksException> tooLarge(String what, int bytes) {
+    String message = "%s has %d bytes, more than %d; store it elsewhere and pass its name";
+    return bytes <= MAX_PAYLOAD
+        ? Optional.empty()
+        : Optional.of(
+            new TasksException(
+                TasksException.Code.TOO_LARGE, message.formatted(what, bytes, MAX_PAYLOAD)));
+  }
+
+  Optional<Throwable> lastFailure(String id) {
+    return Optional.ofNullable(failures.get(id));
+  }
+
+  /** Returns a measure of all work so far, in replayed entries. */
+  long effort() {
+    return effort;
+  }
+
+  /** Runs the next task that is due, until it waits or ends. Returns false if there is none. */
+  boolean runNext() {
+    Call.Wanted wanted = new Call.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
+    Answer answer =
+        ledger.call(
+            number -> {
+              WorkerId worker = new WorkerId(KitLedger.PEER, number, Optional.of(SESSION));
+              return new Call.Claim(number, worker, wanted, 0, false, false);
+            });
+    List<AwardedTask> claimed = ((Answer.Claimed) answer).tasks();
+    claimed.forEach(this::run);
+    return !claimed.isEmpty();
+  }
+
+  private void run(AwardedTask task) {
+    TaskHandler handler = handlers.get(task.content().readKind());
+    ReplayCheck check = new ReplayCheck(task.id(), replaysEveryStep);
+    failures.remove(task.id());
+    boolean isReported = false;
+    while (!isReported) {
+      KitRun run = new KitRun(task, ledger, commands, check);
+      effort += EFFORT_OF_RUN + run.history().finished().size();
+      runs.push(run);
+      try {
+        isReported = run.run(handler);
+      } finally {
+        runs.pop();
+      }
+      run.failure().ifPresent(it -> failures.put(task.id(), it));
+    }
+  }
+
+  /** Stops the handler that has called the kit, if the ledger no longer wants its result. */
+  void stopIfRevoked() {
+    Optional.ofNullable(runs.peek()).ifPresent(KitRun::stopIfRevoked);
+  }
+}

@@ -1,0 +1,142 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepRequest;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides when a handler runs again from its top, and checks that it then makes the same move. A
+ * move is the start of a step, a wait, or an end. The history alone cannot show such a difference,
+ * because the interrupted move is not in it.
+ */
+final class ReplayCheck {
+  private static final int MAX_SHOWN = 200;
+
+  /** The entries for the failures of a step. The step's name follows the prefix. */
+  private static final List<String> STEP_PREFIXES =
+      List.of(StepNames.FAILED, StepNames.UNSEEN, StepNames.RETRY);
+
+  /** A move in words, with the bytes that the words may show only in part. */
+  private record Move(String text, Bytes output) {}
+
+  private final String task;
+  private final boolean isOn;
+
+  /** The steps of this run whose work has begun, and whose outcome is not stored. */
+  private final Set<String> unstored = new HashSet<>();
+
+  /** The last step of this run whose outcome is stored, and the same of the run before. */
+  private Optional<String> lastStep = Optional.empty();
+
+  private String stepBeforeReplay = "";
+
+  /** The number of events in the history when this run began. */
+  private long events;
+
+  private Optional<Move> expected = Optional.empty();
+  private Optional<String> difference = Optional.empty();
+
+  ReplayCheck(String task, boolean isOn) {
+    this.task = task;
+    this.isOn = isOn;
+  }
+
+  void beginRun(Steps history) {
+    if (isOn) {
+      long before = events;
+      events = history.finished().stream().filter(it -> isEvent(it.name())).count();
+      // A signal or a timer that the last run did not know may rightly lead to another move.
+      expected = expected.filter(any -> events == before);
+      stepBeforeReplay = lastStep.orElse("");
+      lastStep = Optional.empty();
+    }
+  }
+
+  private static boolean isEvent(String entry) {
+    return StepNames.authorOf(entry) != StepNames.Author.HANDLER;
+  }
+
+  void stores(List<StepRequest> requests) {
+    for (StepRequest request : requests) {
+      String entry =
+          request instanceof StepRequest.Child child
+              ? child.name()
+              : ((StepRequest.Plain) request).command().name();
+      if (!entry.equals(StepNames.STATE)) {
+        compare(new Move("went on to '%s'".formatted(entry), Bytes.EMPTY));
+      }
+      boolean hasPrefix = STEP_PREFIXES.stream().anyMatch(entry::startsWith);
+      String step = hasPrefix ? entry.split(":", 3)[1] : entry;
+      if (unstored.remove(step)) {
+        lastStep = Optional.of(step);
+      }
+    }
+  }
+
+  /** Returns whether the run must end now, before the work of this step. */
+  boolean replaysBefore(String step) {
+    boolean replays = replaysBefore(new Move("went on to step '%s'".formatted(step), Bytes.EMPTY));
+    if (isOn && !replays) {
+      unstored.add(step);
+    }
+    return replays;
+  }
+
+  /** Returns whether only the requests of this end may be reported, before the next run. */
+  boolean replaysBefore(RunOutput end) {
+    stores(end.requests());
+    Move move = new Move(describe(end), end.output());
+    if (end.outcome().isFailure() || end.outcome() == Outcome.WRONG_VERSION) {
+      compare(move);
+      return false;
+    }
+    return replaysBefore(move);
+  }
+
+  private boolean replaysBefore(Move move) {
+    compare(move);
+    boolean replays = difference.isPresent() || lastStep.isPresent();
+    expected = Optional.of(move).filter(any -> replays);
+    return replays;
+  }
+
+  private static String describe(RunOutput end) {
+    return switch (end.outcome()) {
+      case SUCCESS -> "returned '%s'".formatted(shown(end.output()));
+      case SUSPENDED -> "waited for " + Steps.Wait.fromBytes(end.output()).entries();
+      case CONTINUED ->
+          "continued with '%s'".formatted(shown(Continuation.fromBytes(end.output()).payload()));
+      default -> "failed (%s)".formatted(end.output().asUtf8());
+    };
+  }
+
+  private static String shown(Bytes value) {
+    return value.length() <= MAX_SHOWN
+        ? value.asUtf8()
+        : value.slice(0, MAX_SHOWN).asUtf8() + "...";
+  }
+
+  private void compare(Move actual) {
+    if (difference.isEmpty() && expected.filter(it -> !it.equals(actual)).isPresent()) {
+      difference =
+          Optional.of(
+              "task '%s' would not survive a crash after step '%s': its handler %s, but when it ran again from its top, it %s. Let a step return each value that can differ between runs (time, random numbers, outside state), and let no step set a variable that other code reads."
+                  .formatted(task, stepBeforeReplay, expected.get().text(), actual.text()));
+    }
+  }
+
+  /** Throws outside the handler, which could catch the error. */
+  void throwIfDifferent() {
+    if (difference.isPresent()) {
+      throw new AssertionError(difference.get());
+    }
+  }
+}

@@ -1,0 +1,246 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TaskResult;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.calls.TaskViews;
+import dev.mesh.task.service.Notification;
+import dev.mesh.task.service.TaskContents;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+
+/**
+ * Runs handlers on the real ledger core, in the test's thread and with a clock that skips.
+ *
+ * <pre>{@code
+ * WorkflowKit kit = WorkflowKit.create();
+ * kit.handle("trial", steps -> {
+ *   steps.sleep(Duration.ofDays(30));
+ *   return CompletableFuture.completedStage("over".getBytes(UTF_8));
+ * });
+ * assertEquals("over", kit.run(Task.of("trial")).value().asUtf8());
+ * }</pre>
+ *
+ * <p>Handlers run only inside {@link #run}, {@link #result}, {@link #runFor} and {@link
+ * #runUntilIdle}. These throw an {@link AssertionError} if tasks go on without end. The other
+ * methods do what those of {@link Tasks} do, and throw the same {@link TasksException}s.
+ *
+ * <p>A step takes no time, unless it calls {@link #runFor}. It may also cancel or signal tasks.
+ * Parallel steps run one after the other, in the order of their starts.
+ *
+ * <p>Not thread-safe. A kit has no threads or files, and needs no closing.
+ */
+public final class WorkflowKit implements HandlerRegistry {
+  /** The kit keeps each ended task for longer than any test looks. */
+  private static final Duration RETENTION = Duration.ofDays(365_000);
+
+  /** The work after which one call gives up: 200,000 short runs, or fewer with long histories. */
+  private static final long MAX_EFFORT = 20_000_000;
+
+  private static final int MAX_LISTED = 10;
+
+  private final KitLedger ledger;
+  private final KitWorker worker;
+  private final long maxEffort;
+
+  WorkflowKit(KitLedger ledger, boolean replaysEveryStep, long maxEffort) {
+    this.ledger = ledger;
+    this.worker = new KitWorker(ledger, replaysEveryStep);
+    this.maxEffort = maxEffort;
+  }
+
+  /** Returns a kit without tasks, whose clock starts at the present time. */
+  public static WorkflowKit create() {
+    return new WorkflowKit(newLedger(), false, MAX_EFFORT);
+  }
+
+  /**
+   * Returns a kit that runs a handler again from its top after every step, as a crash would. No
+   * step runs twice for that. The kit throws an {@link AssertionError} if the handler then goes on
+   * to another step, wait or result than before.
+   */
+  public static WorkflowKit replayingEveryStep() {
+    return new WorkflowKit(newLedger(), true, MAX_EFFORT);
+  }
+
+  static KitLedger newLedger() {
+    return new KitLedger(System.currentTimeMillis(), RETENTION.toMillis());
+  }
+
+  /** Registers a handler. A later one for the same kind replaces it, as a deploy does. */
+  @Override
+  public void handle(String kind, TaskHandler handler) {
+    worker.handle(Task.checkKind(kind), handler);
+  }
+
+  // ---- calls
+
+  /** Submits a task without running it, and returns its id. */
+  public String submit(Task task) {
+    worker.admit(task).ifPresent(WorkflowKit::refuse);
+    call(number -> new Call.Submit(number, task.id(), TaskContents.of(task), false));
+    task.relations().notifyUrl().ifPresent(url -> submit(Notification.after(task, url)));
+    return task.id();
+  }
+
+  /** Returns the present state of a task. The kit keeps all tasks, also those that have ended. */
+  public TaskView view(String id) {
+    return find(number -> new Call.Get(number, Task.checkId(id), 0));
+  }
+
+  /** Sends a signal, see {@link Tasks#signal}. */
+  public TaskView signal(String id, String name, byte[] value) {
+    return send(id, name, Optional.empty(), value);
+  }
+
+  /** Queues a signal, see {@link Tasks#queueSignal}. */
+  public TaskView queueSignal(String id, String name, String signalId, byte[] value) {
+    return send(id, name, Optional.of(Task.checkStep(signalId)), value);
+  }
+
+  private TaskView send(String id, String name, Optional<String> signalId, byte[] value) {
+    Task.checkId(id);
+    Task.checkStep(name);
+    KitWorker.tooLarge("the signal '%s'".formatted(name), value.length)
+        .ifPresent(WorkflowKit::refuse);
+    Bytes copy = Bytes.wrap(value.clone());
+    Answer answer = call(number -> new Call.Signal(number, id, name, signalId, copy));
+    return TaskViews.signalled((Answer.Found) answer, name, signalId);
+  }
+
+  /**
+   * Cancels a task at once. Its handler cleans up when the kit runs, as task {@code ID:cleanup}.
+   */
+  public TaskView cancel(String id) {
+    return find(number -> new Call.Cancel(number, Task.checkId(id)));
+  }
+
+  /** Lets a failed task go on after its stored steps, see {@link Tasks#retry}. */
+  public TaskView retry(String id) {
+    return find(number -> new Call.Retry(number, Task.checkId(id)));
+  }
+
+  private TaskView find(LongFunction<Call> call) {
+    return TaskViews.of(((Answer.Found) call(call)).task(), true);
+  }
+
+  private Answer call(LongFunction<Call> call) {
+    Answer answer = ledger.call(call);
+    worker.stopIfRevoked();
+    return LedgerClient.accepted(answer);
+  }
+
+  private static void refuse(TasksException why) {
+    throw why;
+  }
+
+  // ---- running
+
+  /** Returns the time by the kit's clock. {@code kit::now} is an {@code InstantSource}. */
+  public Instant now() {
+    return Instant.ofEpochMilli(ledger.nowMillis());
+  }
+
+  /** Submits a task, and returns its {@link #result}. */
+  public TaskResult run(Task task) {
+    return result(submit(task));
+  }
+
+  /**
+   * Runs all tasks and skips time until this task has ended, and returns its result.
+   *
+   * @throws TasksException if the task has ended without a result
+   * @throws AssertionError if the task can never go on; the message says what it waits for
+   */
+  public TaskResult result(String id) {
+    runUntil(Long.MAX_VALUE, () -> !isOpen(id));
+    TaskView task = view(id);
+    if (!task.status().terminal()) {
+      throw new AssertionError(
+          "task '%s' can never go on: %s%s".formatted(id, why(task), openTasksBut(id)));
+    }
+    try {
+      return TaskViews.result(task);
+    } catch (TasksException e) {
+      worker.lastFailure(id).ifPresent(e::addSuppressed);
+      throw e;
+    }
+  }
+
+  /**
+   * Moves the clock by {@code duration}, and runs each task when it is due. With zero, it runs only
+   * what is due now.
+   */
+  public void runFor(Duration duration) {
+    if (duration.isNegative() || duration.compareTo(RETENTION) > 0) {
+      throw new IllegalArgumentException(
+          "the kit cannot run for %s; choose 0 to 1,000 years".formatted(duration));
+    }
+    long end = ledger.nowMillis() + duration.toMillis();
+    runUntil(end, () -> false);
+    ledger.skipTo(end);
+    worker.stopIfRevoked();
+  }
+
+  /** Runs all tasks and skips time, until each task has ended or needs a call such as a signal. */
+  public void runUntilIdle() {
+    runUntil(Long.MAX_VALUE, () -> false);
+    worker.stopIfRevoked();
+  }
+
+  private void runUntil(long endMillis, BooleanSupplier isDone) {
+    long limit = worker.effort() + maxEffort;
+    while (!isDone.getAsBoolean()) {
+      if (worker.effort() > limit) {
+        throw new AssertionError(
+            "the tasks still go on at %s; test a workflow without end with a shorter runFor%s"
+                .formatted(now(), openTasksBut("")));
+      } else if (!worker.runNext()) {
+        OptionalLong next = ledger.nextEventMillis();
+        if (next.isEmpty() || next.getAsLong() > endMillis) {
+          return;
+        }
+        ledger.skipTo(next.getAsLong());
+      }
+    }
+  }
+
+  private boolean isOpen(String id) {
+    return ledger.state().findBrief(id).filter(it -> it.record().isOpen()).isPresent();
+  }
+
+  private String why(TaskView task) {
+    return worker.handles(task.kind())
+        ? task.why().orElse("its handler is running")
+        : "kind '%s' has no handler; register one with handle".formatted(task.kind());
+  }
+
+  /** Lists the other open tasks, one in each line. The cause of a wait is often among them. */
+  private String openTasksBut(String id) {
+    List<String> open = new ArrayList<>();
+    ledger.state().forEachTask(it -> open.add(it.id()));
+    open.removeIf(it -> it.equals(id) || !isOpen(it));
+    StringBuilder lines = new StringBuilder();
+    open.stream()
+        .limit(MAX_LISTED)
+        .forEach(it -> lines.append("\n  task '%s': %s".formatted(it, why(view(it)))));
+    if (open.size() > MAX_LISTED) {
+      lines.append("\n  and %d more".formatted(open.size() - MAX_LISTED));
+    }
+    return lines.toString();
+  }
+}

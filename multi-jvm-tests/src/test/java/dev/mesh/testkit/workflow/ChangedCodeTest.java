@@ -1,0 +1,109 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Code that cannot meet a history stops, names the step, and goes on after a fix. */
+class ChangedCodeTest extends KitFixture {
+  private final Script payAndShip =
+      steps -> {
+        effect(steps, "pay");
+        steps.signal("packed");
+        return effect(steps, "ship");
+      };
+
+  private void beginWith(Script script) {
+    deploy(script);
+    begin();
+    kit.signal("t", "packed", bytes(""));
+  }
+
+  @Test
+  void aNewStepBeforeAnOldOneStopsTheTaskUntilAFix() {
+    beginWith(payAndShip);
+    deploy(steps -> effect(steps, "check") + payAndShip.run(steps));
+    assertContains("asks for 'check', but has left out 'pay'", error("t"));
+    assertEffects("pay");
+
+    deploy(
+        steps -> (steps.version("checked") ? effect(steps, "check") : "") + payAndShip.run(steps));
+    kit.retry("t");
+    assertEquals("ship", result("t"));
+    kit.submit(ORDER.id("new"));
+    kit.signal("new", "packed", bytes(""));
+    assertEquals("checkship", result("new"));
+    assertEffects("pay", "ship", "check", "pay", "ship");
+  }
+
+  @Test
+  void aHandlerCannotEndWithoutAnOldStep() {
+    beginWith(payAndShip);
+    deploy(steps -> "free");
+    assertContains("has ended, but has left out 'pay'", error("t"));
+  }
+
+  @Test
+  void catchingEverythingDoesNotHideChangedCode() {
+    beginWith(payAndShip);
+    deploy(
+        steps -> {
+          try {
+            return effect(steps, "check");
+          } catch (Throwable e) {
+            return effect(steps, "pay");
+          }
+        });
+    assertContains("asks for 'check'", error("t"));
+  }
+
+  @Test
+  void aTaskWaitsForAWorkerWithTheRightCodeWithoutUsingItsRetries() {
+    beginWith(payAndShip);
+    deploy(steps -> "old code");
+    kit.runFor(Duration.ofSeconds(5));
+    assertContains("it waits for a worker with other code", kit.view("t").why().orElseThrow());
+    deploy(payAndShip);
+    assertEquals("ship", result("t"));
+  }
+
+  @Test
+  void anUnnamedChildIsCheckedByItsKindAndPayload() {
+    handle("pay", steps -> effect(steps, "pay"));
+    beginWith(steps -> steps.run(Task.of("pay", 10)).length + text(steps.signal("packed")));
+    deploy(steps -> steps.run(Task.of("check", 10)));
+    assertContains("has started task 't:1' there, with the kind 'pay'", error("t"));
+    deploy(steps -> steps.run(Task.of("pay", 20)));
+    kit.retry("t");
+    assertContains("with another payload", error("t"));
+    assertEffects("pay");
+  }
+
+  @Test
+  void aStoredResultMustFitTheNewType() {
+    beginWith(payAndShip);
+    deploy(steps -> steps.step("pay", Integer.class, () -> 1));
+    assertContains("cannot use 'pay'", error("t"));
+  }
+
+  @Test
+  void theWinnerOfARaceMustStayInIt() {
+    beginWith(
+        steps -> {
+          steps.first("race", List.of(steps.start(failing("fast", 0)), steps.nextSignal("stop")));
+          return steps.signal("packed");
+        });
+    deploy(steps -> steps.first("race", List.of(steps.nextSignal("stop"))));
+    assertContains("'fast' came first at 'first:race'", error("t"));
+  }
+
+  @Test
+  void aPayloadOfAnotherTypeFailsWithTheReason() {
+    kit.handle("order", Integer.class, in -> CompletableFuture.completedStage(in.payload()));
+    assertContains("Integer", error(kit.submit(ORDER.payload("{}"))));
+  }
+}
