@@ -294,6 +294,8 @@
               <sourceFileIncludes>
                 <sourceFileInclude>dev/mesh/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/client/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/client/lock/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/client/worker/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/decision/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/events/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/gossip/*.java</sourceFileInclude>
@@ -326,7 +328,12 @@
                 <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/lock/SessionClock.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>

@@ -24,6 +24,8 @@ class JavadocExamplesTest {
       List.of(
           "Mesh",
           "client/RemoteMesh",
+          "client/lock/RemoteLock",
+          "client/worker/RemoteWorker",
           "decision/Decisions",
           "events/MeshEvents",
           "gossip/MeshGossip",

@@ -1,6 +1,7 @@
 package dev.mesh.client;
 
 import dev.mesh.protocols.MeshException;
+import java.util.Optional;
 
 /** A request to the mesh has failed. The message says what is wrong and what to do. */
 public final class ClientException extends MeshException {
@@ -23,14 +24,21 @@ public final class ClientException extends MeshException {
   private final Reason reason;
   private final boolean outcomeKnown;
   private final boolean isTemporary;
+  private final String code;
 
   /** Creates the exception for a request that has changed nothing. */
-  ClientException(Reason reason, String message) {
+  public ClientException(Reason reason, String message) {
     this(reason, message, true, reason == Reason.UNAVAILABLE || reason == Reason.TIMED_OUT);
   }
 
   ClientException(Reason reason, String message, boolean outcomeKnown, boolean isTemporary) {
+    this(reason, message, outcomeKnown, isTemporary, "");
+  }
+
+  ClientException(
+      Reason reason, String message, boolean outcomeKnown, boolean isTemporary, String code) {
     super(message);
+    this.code = code;
     this.reason = reason;
     this.outcomeKnown = outcomeKnown;
     this.isTemporary = isTemporary;
@@ -38,6 +46,14 @@ public final class ClientException extends MeshException {
 
   public Reason reason() {
     return reason;
+  }
+
+  /**
+   * Returns the field {@code error} of the peer's refusal, such as {@code conflict} or {@code
+   * gone}; empty if no peer has refused the request.
+   */
+  public Optional<String> code() {
+    return Optional.of(code).filter(it -> !it.isEmpty());
   }
 
   static ClientException interrupted() {

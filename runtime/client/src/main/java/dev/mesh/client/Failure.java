@@ -1,12 +1,15 @@
 package dev.mesh.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.ClientException.Reason;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 
@@ -15,10 +18,44 @@ import javax.net.ssl.SSLException;
  *
  * @param remedy what the user can do; empty if {@code why} already includes the remedy
  * @param isTemporary whether the same request may succeed later
+ * @param code see {@link ClientException#code}
  */
-record Failure(URI peer, Reason reason, String why, String remedy, boolean isTemporary) {
+record Failure(
+    URI peer, Reason reason, String why, String remedy, boolean isTemporary, String code) {
   /** The JDK's message for a connection that the server closed. */
   private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
+
+  /** The codes with which a peer says that it lacks the thing that a route names. */
+  private static final Set<String> MISSING = Set.of("not-found", "no-session", "unknown");
+
+  private static final Set<Integer> RETRIED_STATUS = Set.of(429, 503);
+
+  private Failure(URI peer, Reason reason, String why, String remedy, boolean isTemporary) {
+    this(peer, reason, why, remedy, isTemporary, "");
+  }
+
+  /**
+   * Explains an answer with an error status, which may also come from a proxy or another server.
+   */
+  static Failure refusal(URI peer, HttpResponse<?> response, JsonNode problem) {
+    int status = response.statusCode();
+    String code = problem.path("error").asText();
+    String message = problem.path("message").asText();
+    boolean isMissing = MISSING.contains(code) && !message.startsWith("there is no route ");
+    if (message.isEmpty()) {
+      message = "'%s' answered with status %d; is it a peer?".formatted(response.uri(), status);
+    } else if (status == 404 && !isMissing) {
+      message += "; is '%s' the address of a peer of this release?".formatted(peer);
+    }
+    Reason reason =
+        switch (status) {
+          case 400, 413 -> code.equals("full") ? Reason.FAILED : Reason.INVALID;
+          case 404 -> isMissing ? Reason.NOT_FOUND : Reason.FAILED;
+          case 503 -> Reason.UNAVAILABLE;
+          default -> Reason.FAILED;
+        };
+    return new Failure(peer, reason, message, "", RETRIED_STATUS.contains(status), code);
+  }
 
   static Failure timeout(URI peer, HttpTimeoutException e) {
     return e instanceof HttpConnectTimeoutException
@@ -56,7 +93,8 @@ record Failure(URI peer, Reason reason, String why, String remedy, boolean isTem
         reason,
         remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy,
         outcomeKnown,
-        isTemporary);
+        isTemporary,
+        code);
   }
 
   /**
@@ -78,6 +116,7 @@ record Failure(URI peer, Reason reason, String why, String remedy, boolean isTem
         main.reason(),
         "all peers failed:" + each + remedy,
         outcomeKnown,
-        failures.stream().anyMatch(Failure::isTemporary));
+        failures.stream().anyMatch(Failure::isTemporary),
+        main.code());
   }
 }

@@ -24,13 +24,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
+import org.apiguardian.api.API;
 
 /**
  * Sends requests to the mesh over HTTP. If a peer does not answer, or is temporarily unavailable,
@@ -46,7 +46,6 @@ public final class MeshClient {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
   private static final long PAUSE_MILLIS = 200;
-  private static final Set<Integer> RETRIED_STATUS = Set.of(429, 503);
 
   private static final String MCP = "/mcp?";
   private static final String JSON = "application/json";
@@ -57,7 +56,7 @@ public final class MeshClient {
   private final Optional<String> token;
   private final Duration retryTimeout;
   private final Duration answerTimeout;
-  private final AtomicInteger current = new AtomicInteger();
+  private final AtomicInteger current;
 
   /**
    * Whether a peer has ever answered. Until then, each peer is tried only once, because a failure
@@ -68,7 +67,8 @@ public final class MeshClient {
   private final HttpClient http;
 
   /**
-   * @param peers the HTTP addresses of one or more peers
+   * @param peers the HTTP addresses of one or more peers. Behind a proxy, an address may have a
+   *     path
    * @param retryTimeout how long to retry while no peer can answer; applies only after some peer
    *     has answered this client
    */
@@ -84,13 +84,38 @@ public final class MeshClient {
     HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
+            .executor(
+                Runnable::run) // no body handler blocks, so an answer needs no thread of a pool
             .connectTimeout(CONNECT_TIMEOUT);
     credentials.tls().ifPresent(builder::sslContext);
     this.http = builder.build();
     this.answerTimeout = answerTimeout;
-    this.peers = List.copyOf(peers);
+    this.peers = Urls.ofPeers(peers);
     this.token = credentials.token();
     this.retryTimeout = retryTimeout;
+    this.current = new AtomicInteger();
+  }
+
+  private MeshClient(
+      MeshClient other, Duration retryTimeout, Duration answerTimeout, AtomicInteger current) {
+    this.http = other.http;
+    this.peers = other.peers;
+    this.token = other.token;
+    this.reached = other.reached;
+    this.retryTimeout = retryTimeout;
+    this.answerTimeout = answerTimeout;
+    this.current = current;
+  }
+
+  /** Returns a client that shares the connections and the choice of the peer with this client. */
+  public MeshClient withTimeouts(Duration retryTimeout, Duration answerTimeout) {
+    return new MeshClient(this, retryTimeout, answerTimeout, current);
+  }
+
+  /** Returns a client whose failures do not turn this client to another peer. */
+  @API(status = API.Status.INTERNAL)
+  public MeshClient withOwnChoiceOfPeer() {
+    return new MeshClient(this, retryTimeout, answerTimeout, new AtomicInteger(current.get()));
   }
 
   public JsonNode get(String path) {
@@ -117,16 +142,20 @@ public final class MeshClient {
   }
 
   public JsonNode post(String path, JsonNode body) {
-    return send("POST", path, body);
+    return post(path, body, Duration.ZERO);
+  }
+
+  JsonNode post(String path, JsonNode body, Duration wait) {
+    return send("POST", path, body, wait);
   }
 
   public JsonNode put(String path, JsonNode body) {
-    return send("PUT", path, body);
+    return send("PUT", path, body, Duration.ZERO);
   }
 
-  private JsonNode send(String method, String path, JsonNode body) {
+  private JsonNode send(String method, String path, JsonNode body, Duration wait) {
     BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
-    return json(send(new Call(method, path, Duration.ZERO, JSON, content)));
+    return json(send(new Call(method, path, wait, JSON, content)));
   }
 
   /** Posts bytes. Repeats the request if its outcome is unknown. */
@@ -176,6 +205,12 @@ public final class MeshClient {
   /** Sends a write like {@link #write}, and returns its answer as JSON. */
   public JsonNode writeForJson(String method, String path, byte[] body) {
     return json(new String(write(method, path, Map.of(), body).body(), StandardCharsets.UTF_8));
+  }
+
+  /** Posts JSON like {@link #write}, and returns the answer as JSON. */
+  public JsonNode postOnce(String path, JsonNode body) {
+    BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
+    return json(send(new Call("POST", path, Duration.ZERO, JSON, content, Map.of(), false)));
   }
 
   /**
@@ -264,8 +299,11 @@ public final class MeshClient {
           return response;
         }
         JsonNode problem = problem(content.apply(response.body()));
-        failure = refusal(peers.get(peer), response, problem);
+        failure = Failure.refusal(peers.get(peer), response, problem);
         outcomeKnown &= call.isRead() || response.statusCode() < 500 || hadNoEffect(problem);
+        if (failure.isTemporary()) {
+          leave(peer);
+        }
         if (!failure.isTemporary() || (!call.repeatable() && !hadNoEffect(problem))) {
           throw failure.alone(outcomeKnown);
         }
@@ -274,12 +312,12 @@ public final class MeshClient {
             e instanceof HttpTimeoutException late
                 ? Failure.timeout(peers.get(peer), late)
                 : Failure.unreachable(peers.get(peer), e);
+        leave(peer);
         failIfSent(call, isUnconnected(e), failure);
         outcomeKnown &= call.isRead() || isUnconnected(e);
       } catch (InterruptedException e) {
         throw ClientException.interrupted();
       }
-      leave(peer);
       round.add(failure);
       if (round.size() == peers.size()) {
         if (!reached || System.nanoTime() - start >= retryTimeout.toNanos()) {
@@ -352,24 +390,6 @@ public final class MeshClient {
     } catch (IOException e) {
       return MAPPER.createObjectNode();
     }
-  }
-
-  private static Failure refusal(URI peer, HttpResponse<?> response, JsonNode problem) {
-    String message = problem.path("message").asText();
-    if (message.isEmpty()) {
-      message =
-          "'%s' answered with status %d; is it a peer?"
-              .formatted(response.uri(), response.statusCode());
-    }
-    boolean full = problem.path("error").asText().equals("full");
-    Reason reason =
-        switch (response.statusCode()) {
-          case 400, 413 -> full ? Reason.FAILED : Reason.INVALID;
-          case 404 -> problem.has("error") ? Reason.NOT_FOUND : Reason.FAILED;
-          case 503 -> Reason.UNAVAILABLE;
-          default -> Reason.FAILED;
-        };
-    return new Failure(peer, reason, message, "", RETRIED_STATUS.contains(response.statusCode()));
   }
 
   private static byte[] readAll(InputStream body) {

@@ -1,22 +1,29 @@
 package dev.mesh.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.Tasks;
 import java.net.URI;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A client for the tasks and the shared memory of a mesh.
+ * A client for the tasks, the schedules and the shared memory of a mesh.
  *
  * <pre>{@code
  * RemoteMesh remote = RemoteMesh.at("http://127.0.0.1:7070");
@@ -24,11 +31,13 @@ import java.util.stream.Stream;
  * remote.put("hashes", "hello", remote.awaitResult(id, Duration.ofMinutes(1)));
  * }</pre>
  *
+ * <p>To run tasks, give this client to a {@code RemoteWorker}. {@code RemoteLock} and {@code
+ * RemoteElection} take it, too.
+ *
  * <p>Calls block, and fail with {@link ClientException}. Thread-safe.
  */
 public record RemoteMesh(MeshClient client) {
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-  private static final Set<String> OPEN = Set.of("queued", "awarded", "running");
 
   /**
    * Creates a client that tries these peers one after the other and sends no access token. For a
@@ -39,54 +48,132 @@ public record RemoteMesh(MeshClient client) {
         new MeshClient(Stream.of(urls).map(URI::create).toList(), Credentials.NONE, RETRY_TIMEOUT));
   }
 
+  // ---- tasks
+
   /** Submits a task, and returns its id once a majority has stored it. */
   public String submit(String kind, byte[] payload) {
+    ObjectNode task = MeshClient.MAPPER.createObjectNode();
     String id = UUID.randomUUID().toString();
-    client.post(
-        "/v1/tasks",
-        MeshClient.MAPPER
-            .createObjectNode()
-            .put("id", id)
-            .put("kind", kind)
-            .put("payloadBase64", payload));
+    client.post("/v1/tasks", task.put("id", id).put("kind", kind).put("payloadBase64", payload));
     return id;
+  }
+
+  /**
+   * Submits a task, and returns its id once a majority has stored it. It is safe to submit the same
+   * task again; a different task under the same id fails with the code {@code conflict}.
+   */
+  public String submit(Task task) {
+    client.post("/v1/tasks", TaskRequests.withId(task));
+    return task.id();
+  }
+
+  /** Submits a task and waits like {@link #result}. A short task needs only one request. */
+  public TaskResult run(Task task, Duration timeout) {
+    long startNanos = System.nanoTime();
+    Duration wait = nextWait(timeout, startNanos);
+    TaskView view =
+        TaskAnswers.view(client.post("/v1/tasks?wait=" + wait, TaskRequests.withId(task), wait));
+    return resultOf(awaitRest(view, timeout, startNanos), timeout);
+  }
+
+  /** Returns the present state of a task. */
+  public TaskView task(String id) {
+    return await(id, Duration.ZERO);
+  }
+
+  /** Waits for the end of a task, for at most {@code wait}, and returns its state at that time. */
+  public TaskView await(String id, Duration wait) {
+    long startNanos = System.nanoTime();
+    return awaitRest(poll(id, nextWait(wait, startNanos)), wait, startNanos);
+  }
+
+  private TaskView awaitRest(TaskView first, Duration wait, long startNanos) {
+    TaskView task = first;
+    while (!task.status().terminal() && !nextWait(wait, startNanos).isZero()) {
+      task = poll(task.id(), nextWait(wait, startNanos));
+    }
+    return task;
+  }
+
+  private TaskView poll(String id, Duration wait) {
+    return TaskAnswers.view(client.get(taskPath(id) + "?wait=" + wait, wait));
+  }
+
+  private static Duration nextWait(Duration wait, long startNanos) {
+    Duration rest = wait.minusNanos(System.nanoTime() - startNanos).truncatedTo(ChronoUnit.MILLIS);
+    return rest.isNegative() ? Duration.ZERO : Collections.min(List.of(rest, RETRY_TIMEOUT));
   }
 
   /**
    * Waits for the result of a task. Fails if the task ends without a result, or is still open after
    * {@code timeout}.
    */
-  public byte[] awaitResult(String id, Duration timeout) {
-    long startNanos = System.nanoTime();
-    for (Duration rest = timeout;
-        !rest.isNegative();
-        rest = timeout.minusNanos(System.nanoTime() - startNanos)) {
-      Duration wait = Collections.min(List.of(rest, RETRY_TIMEOUT));
-      JsonNode task = client.get("/v1/tasks/" + Urls.encode(id) + "?wait=" + wait, wait);
-      if (!OPEN.contains(task.path("status").asText())) {
-        return resultOf(task);
-      }
-    }
-    throw new ClientException(
-        Reason.TIMED_OUT,
-        "task '%s' is still open after %s; wait again, or cancel it".formatted(id, timeout));
+  public TaskResult result(String id, Duration timeout) {
+    return resultOf(await(id, timeout), timeout);
   }
 
-  private static byte[] resultOf(JsonNode task) {
-    Optional<byte[]> result = TaskAnswers.bytes(task, "result");
-    if (result.isPresent()) {
-      return result.get();
+  /** Waits like {@link #result}, and returns only the bytes. */
+  public byte[] awaitResult(String id, Duration timeout) {
+    return result(id, timeout).value().toArray();
+  }
+
+  private static TaskResult resultOf(TaskView task, Duration timeout) {
+    if (!task.status().terminal()) {
+      throw new ClientException(
+          Reason.TIMED_OUT,
+          "task '%s' is still open after %s; wait again, or cancel it"
+              .formatted(task.id(), timeout));
+    } else if (task.result().isEmpty()) {
+      String error = task.error().map(it -> ": " + it).orElse("");
+      throw new ClientException(
+          Reason.FAILED,
+          "task '%s' has ended as %s%s".formatted(task.id(), task.status().text(), error));
     }
-    String error = task.has("error") ? ": " + task.path("error").asText() : "";
-    throw new ClientException(
-        Reason.FAILED,
-        "task '%s' has ended as %s%s"
-            .formatted(task.path("id").asText(), task.path("status").asText(), error));
+    return new TaskResult(task.id(), task.result().get(), task.peer(), task.attempt());
+  }
+
+  /** Returns what the task's handler has published last; empty if it has published nothing. */
+  public <T> Optional<T> state(String id, Class<T> type) {
+    return task(id).state().map(json -> JsonValues.read(json, type));
+  }
+
+  /** Returns the published state as a generic type, such as a list of records. */
+  public <T> Optional<T> state(String id, TypeReference<T> type) {
+    return task(id).state().map(json -> JsonValues.readAs(json, type.getType()));
+  }
+
+  /** Sends a signal, of which only the first value counts; see {@link Tasks#signal}. */
+  public TaskView signal(String id, String name, byte[] value) {
+    return TaskAnswers.view(client.post(signalPath(id, name), value));
+  }
+
+  /** Queues a signal once for each {@code signalId}; see {@link Tasks#queueSignal}. */
+  public TaskView queueSignal(String id, String name, String signalId, byte[] value) {
+    return TaskAnswers.view(
+        client.post(signalPath(id, name) + "?id=" + Urls.encode(signalId), value));
+  }
+
+  /** Cancels a task unless it has ended, and returns its new state; see {@link Tasks#cancel}. */
+  public TaskView cancel(String id) {
+    return TaskAnswers.view(client.delete(taskPath(id)));
+  }
+
+  /** Runs a failed task again, and returns its new state; see {@link Tasks#retry}. */
+  public TaskView retry(String id) {
+    return TaskAnswers.view(client.writeForJson("POST", taskPath(id) + "/retry", new byte[0]));
+  }
+
+  private static String signalPath(String id, String name) {
+    return taskPath(id) + "/signals/" + Urls.encode(name);
+  }
+
+  private static String taskPath(String id) {
+    return "/v1/tasks/" + Urls.encode(id);
   }
 
   /** Returns the present state of a task, with its payload and its times. */
   public TaskDetails describe(String id) {
-    return TaskAnswers.details(client.get("/v1/tasks/" + Urls.encode(id)));
+    return TaskAnswers.details(client.get(taskPath(id)));
   }
 
   /** Returns a page of the tasks that match, and a cursor if there are more. */
@@ -100,12 +187,21 @@ public record RemoteMesh(MeshClient client) {
     return TaskAnswers.counts(client.get("/v1/counts"));
   }
 
+  /** Returns the calls for tasks that run at set times. */
+  public RemoteSchedules schedules() {
+    return new RemoteSchedules(client);
+  }
+
+  // ---- the shared memory
+
   /** Reads a value of the shared memory, linearizably. */
   public Optional<byte[]> get(String namespace, String key) {
     try {
       return Optional.of(client.read(path(namespace, key)).body());
     } catch (ClientException e) {
-      if (e.reason() != Reason.NOT_FOUND) {
+      // After a wrong path in the address, the mesh may miss another thing than this key.
+      String noSuchKey = "key '%s' is not in namespace '%s'".formatted(key, namespace);
+      if (e.reason() != Reason.NOT_FOUND || !e.getMessage().equals(noSuchKey)) {
         throw e;
       }
       return Optional.empty();
@@ -115,6 +211,19 @@ public record RemoteMesh(MeshClient client) {
   /** Writes a value at most once, and returns its version. */
   public long put(String namespace, String key, byte[] value) {
     return client.writeForJson("PUT", path(namespace, key), value).path("version").asLong();
+  }
+
+  /**
+   * Passes the existing entries with this prefix to the listener, and then each change. The
+   * listener runs on the watch's own thread.
+   */
+  public Watch watch(String namespace, String prefix, Consumer<MemoryChange> listener) {
+    return MemoryWatch.start(client, namespace, prefix, Optional.empty(), listener);
+  }
+
+  /** Passes the changes after a {@linkplain MemoryChange#revision revision} to the listener. */
+  public Watch watch(String namespace, String prefix, long since, Consumer<MemoryChange> listener) {
+    return MemoryWatch.start(client, namespace, prefix, Optional.of(since), listener);
   }
 
   private static String path(String namespace, String key) {

@@ -15,9 +15,11 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.apiguardian.api.API;
 
 /** Reads the JSON that peers send about tasks. */
-final class TaskAnswers {
+@API(status = API.Status.INTERNAL)
+public final class TaskAnswers {
   private TaskAnswers() {}
 
   static TaskDetails details(JsonNode task) {
@@ -39,7 +41,7 @@ final class TaskAnswers {
         ClientException.Reason.FAILED, "the peer sends no times of tasks; upgrade the mesh");
   }
 
-  private static TaskView view(JsonNode task) {
+  static TaskView view(JsonNode task) {
     return new TaskView(
         task.path("id").asText(),
         task.path("kind").asText(),
@@ -113,7 +115,7 @@ final class TaskAnswers {
   }
 
   /** Reads a field that is sent as text, or as base64 in the field {@code <name>Base64}. */
-  static Optional<byte[]> bytes(JsonNode object, String name) {
+  public static Optional<byte[]> bytes(JsonNode object, String name) {
     return text(object, name + "Base64")
         .map(Base64.getDecoder()::decode)
         .or(() -> text(object, name).map(text -> text.getBytes(UTF_8)));
@@ -127,15 +129,15 @@ final class TaskAnswers {
     return text(object, "peer").map(PeerId::new);
   }
 
-  private static Optional<Instant> time(JsonNode object, String name) {
+  public static Optional<Instant> time(JsonNode object, String name) {
     return text(object, name).map(Instant::parse);
   }
 
-  private static Optional<String> text(JsonNode object, String name) {
+  static Optional<String> text(JsonNode object, String name) {
     return Optional.ofNullable(object.get(name)).map(JsonNode::asText);
   }
 
-  private static <T> List<T> list(JsonNode object, String name, Function<JsonNode, T> read) {
+  public static <T> List<T> list(JsonNode object, String name, Function<JsonNode, T> read) {
     return object.path(name).valueStream().map(read).toList();
   }
 }

@@ -1,8 +1,10 @@
 package dev.mesh.client;
 
 import dev.mesh.task.TaskSearch;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.apiguardian.api.API;
 
 /** Encodes text for URLs. */
@@ -17,6 +19,30 @@ public final class Urls {
    */
   public static String encode(String text) {
     return URLEncoder.encode(checkUnicode(text), StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  /** Checks the addresses of peers, and removes the slashes at their ends. */
+  static List<URI> ofPeers(List<URI> addresses) {
+    if (addresses.isEmpty()) {
+      throw new ClientException(
+          ClientException.Reason.INVALID,
+          "there is no address; give one like http://127.0.0.1:7070");
+    }
+    return addresses.stream().map(Urls::ofPeer).toList();
+  }
+
+  private static URI ofPeer(URI address) {
+    boolean isHttp = String.valueOf(address.getScheme()).matches("(?i)https?");
+    if (!isHttp
+        || address.getHost() == null
+        || address.getRawQuery() != null
+        || address.getRawFragment() != null) {
+      throw new ClientException(
+          ClientException.Reason.INVALID,
+          "'%s' is not the address of a peer; write it like http://127.0.0.1:7070, without ? or #"
+              .formatted(address));
+    }
+    return URI.create(address.toString().replaceFirst("/+$", ""));
   }
 
   /** Refuses a text that UTF-8 cannot hold, because Java would send a question mark instead. */

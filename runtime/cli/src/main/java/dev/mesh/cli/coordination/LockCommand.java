@@ -11,6 +11,7 @@ import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
+import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
@@ -35,7 +36,8 @@ import picocli.CommandLine.Spec;
     customSynopsis = "mesh lock [--shared | --permits=N] [--wait=DURATION] NAME -- CMD ARG...",
     description =
         "Run a command while holding a lock, and return its exit code. The command gets the fencing"
-            + " token in MESH_TOKEN, and the session in MESH_SESSION. If the lock is lost, the command is stopped.")
+            + " token in MESH_TOKEN, and the session in MESH_SESSION. If the lock is lost, the"
+            + " command is stopped.")
 public final class LockCommand implements Callable<Integer> {
   /** The time that a command is given to exit after a signal, before it is killed. */
   private static final long STOP_MILLIS = 5_000;
@@ -89,7 +91,8 @@ public final class LockCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "Fail if the lock is not acquired within this time. Default: wait until the lock is free.")
+          "Fail if the lock is not acquired within this time. Default: wait until the lock is"
+              + " free.")
   private Duration wait;
 
   @Option(
@@ -97,7 +100,8 @@ public final class LockCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "How long the lock stays held after this process is killed or disconnected: 2s to 10m. Default: the peer's mesh.locks.session-timeout (6s).")
+          "How long the lock stays held after this process is killed or disconnected: 2s to 10m."
+              + " Default: the peer's mesh.locks.session-timeout (6s).")
   private Duration timeout;
 
   /** The running command; empty while this process waits for the lock. Guarded by this object. */
@@ -117,7 +121,8 @@ public final class LockCommand implements Callable<Integer> {
           spec.commandLine(), "--shared and --permits exclude each other; give one of them");
     }
     String owner = "mesh lock, process " + ProcessHandle.current().pid();
-    try (ClientSession session = ClientSession.open(mesh, owner, Optional.ofNullable(timeout))) {
+    try (RemoteSession session =
+        RemoteSession.open(mesh.client(), owner, Optional.ofNullable(timeout))) {
       OnSignal onSignal = new OnSignal(() -> onSignal(session));
       try {
         return awaitEnd(start(session, acquire(session)), session);
@@ -127,14 +132,14 @@ public final class LockCommand implements Callable<Integer> {
     }
   }
 
-  private synchronized void onSignal(ClientSession session) {
+  private synchronized void onSignal(RemoteSession session) {
     isStopping = true;
     running.ifPresent(process -> stop(process, STOP_MILLIS));
     session.close();
   }
 
   /** Waits for the lock, and returns the fencing token. */
-  private String acquire(ClientSession session) {
+  private String acquire(RemoteSession session) {
     MeshClient client = mesh.client(Duration.ZERO, ASK_AGAIN_AFTER);
     long startNanos = System.nanoTime();
     while (true) {
@@ -166,7 +171,7 @@ public final class LockCommand implements Callable<Integer> {
     return rest.isNegative() ? Duration.ZERO : Durations.min(rest, LONGEST_REQUEST);
   }
 
-  private ObjectNode request(ClientSession session, Duration time) {
+  private ObjectNode request(RemoteSession session, Duration time) {
     ObjectNode request =
         Console.MAPPER.createObjectNode().put("session", session.id()).put("wait", time.toString());
     return permits == null
@@ -174,14 +179,14 @@ public final class LockCommand implements Callable<Integer> {
         : request.put("permits", permits);
   }
 
-  private static void checkAlive(ClientSession session) {
+  private static void checkAlive(RemoteSession session) {
     if (!session.isAlive()) {
       throw new CliException(
           ExitCode.NO_QUORUM, "the session has ended, and the command has not run; try again");
     }
   }
 
-  private synchronized Process start(ClientSession session, String token) {
+  private synchronized Process start(RemoteSession session, String token) {
     checkAlive(session);
     if (isStopping) {
       throw Pause.interrupted();
@@ -200,7 +205,7 @@ public final class LockCommand implements Callable<Integer> {
   }
 
   /** Returns the exit code of the command. Stops the command if the lock is lost. */
-  private static int awaitEnd(Process process, ClientSession session) throws InterruptedException {
+  private static int awaitEnd(Process process, RemoteSession session) throws InterruptedException {
     while (!process.waitFor(
         Math.min(session.remainingMillis(), CHECK_MILLIS), TimeUnit.MILLISECONDS)) {
       if (!session.isAlive()) {

@@ -1,0 +1,34 @@
+package dev.mesh.remote;
+
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.node.TestNode;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the client for programs outside the mesh against one real peer. */
+class RemoteClientTest {
+  @BeforeAll
+  static void start(@TempDir Path folder) {
+    RemoteFixture.node = TestNode.start(folder, "");
+    RemoteFixture.node
+        .mesh()
+        .session()
+        .toCompletableFuture()
+        .join(); // creates the group for sessions
+    RemoteFixture.mesh = RemoteMesh.at(RemoteFixture.url());
+  }
+
+  @AfterAll
+  static void stop() {
+    RemoteFixture.node.close();
+  }
+
+  @Nested
+  class Calls extends CallCases {}
+
+  @Nested
+  class Worker extends WorkerCases {}
+}

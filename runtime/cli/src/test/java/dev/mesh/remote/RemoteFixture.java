@@ -1,0 +1,23 @@
+package dev.mesh.remote;
+
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.node.TestNode;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
+
+/** The peer that all cases of {@link RemoteClientTest} share. */
+abstract class RemoteFixture {
+  static final Duration LONG = Duration.ofSeconds(30);
+
+  static TestNode node;
+  static RemoteMesh mesh;
+
+  static String url() {
+    return node.node().url();
+  }
+
+  static void until(Callable<Boolean> condition) {
+    Awaitility.await().pollInterval(Duration.ofMillis(10)).atMost(LONG).until(condition);
+  }
+}

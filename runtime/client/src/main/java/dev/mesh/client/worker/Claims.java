@@ -1,0 +1,224 @@
+package dev.mesh.client.worker;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.lock.RemoteSession;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.replay.RunInput;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/**
+ * The loop that claims tasks for all free slots, and starts their runs. One claim is under way at a
+ * time, so that claims grow with the load.
+ */
+final class Claims {
+  private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
+  private static final String WORK = "/v1/work";
+  private static final Duration WAIT = Duration.ofSeconds(10);
+  private static final long FIRST_PAUSE_MILLIS = 50;
+  private static final long LONGEST_PAUSE_MILLIS = 2_000;
+
+  private final MeshClient client;
+  private final MeshClient waitingClient;
+  private final WorkerOptions options;
+  private final Slots slots;
+  private final Sessions sessions;
+  private final Strays strays;
+  private final Executor pool;
+  private final Map<String, TaskHandler> handlers = new ConcurrentHashMap<>();
+  private final Thread thread = new Thread(this::run, "mesh-worker-claims");
+
+  /** Empty if the access token has a name, which the mesh then uses. */
+  private Optional<String> name;
+
+  /** Whether {@link #replaceClaim} has cut the present claim short. */
+  private boolean wasInterrupted;
+
+  private long pauseMillis;
+  private String lastProblem = "";
+
+  /** Whether the thread waits for a peer, and so may be interrupted. Guarded by this object. */
+  private boolean isAsking;
+
+  Claims(
+      MeshClient client,
+      String name,
+      WorkerOptions options,
+      Slots slots,
+      Sessions sessions,
+      Executor pool) {
+    this.client = client;
+    this.waitingClient = client.withTimeouts(Duration.ZERO, WAIT.plus(RemoteWorker.ANSWER_TIMEOUT));
+    this.name = Optional.of(name);
+    this.options = options;
+    this.slots = slots;
+    this.sessions = sessions;
+    this.strays = new Strays(new RemoteMesh(client), sessions, slots);
+    this.pool = pool;
+    thread.setDaemon(false);
+  }
+
+  /** Registers a handler. A claim that waits without its kind is replaced. */
+  synchronized void handle(String kind, TaskHandler handler) {
+    boolean isFirst = handlers.isEmpty();
+    boolean isNew = handlers.put(kind, handler) == null;
+    if (isFirst) {
+      thread.start();
+    } else if (isNew) {
+      replaceClaim();
+    }
+  }
+
+  private synchronized void replaceClaim() {
+    if (isAsking) {
+      thread.interrupt();
+    }
+  }
+
+  /** Claims no more, and waits for the thread for at most {@code limit}. */
+  void stop(Duration limit) throws InterruptedException {
+    slots.close();
+    replaceClaim();
+    thread.join(limit.toMillis());
+  }
+
+  private void run() {
+    while (true) {
+      Slots.Room room = slots.awaitRoom();
+      if (room.tasks() == 0) {
+        deliverSingly(room.results());
+        sessions.retire();
+        sessions.closeUnused();
+        return;
+      }
+      try {
+        claim(room);
+        pauseMillis = 0;
+        lastProblem = "";
+      } catch (RuntimeException e) {
+        pauseAfter(e);
+      }
+      adoptStrays();
+    }
+  }
+
+  private void adoptStrays() {
+    try {
+      strays.find().forEach(this::adopt);
+    } catch (RuntimeException e) {
+      LOG.log(Level.DEBUG, "the search for lost tasks is put off: {0}", e.getMessage());
+    }
+  }
+
+  private void claim(Slots.Room room) {
+    boolean isAnswered = false;
+    wasInterrupted = false;
+    try {
+      RemoteSession session = sessions.forClaim(this::replaceClaim);
+      JsonNode tasks = ask(session, room);
+      isAnswered = true;
+      room.results().forEach(it -> slots.reported(it.run(), false));
+      start(tasks, session);
+    } catch (ClientException e) {
+      // A conflict may also be that of a result; the next claim then shows whether the session
+      // lives.
+      String code = e.code().orElse("");
+      boolean hasNoSession = room.results().isEmpty() && code.equals("conflict");
+      if (!e.outcomeKnown() || code.equals("unavailable") || hasNoSession) {
+        sessions.retire();
+      }
+      boolean isResultRefused = !room.results().isEmpty() && e.outcomeKnown() && !e.isTemporary();
+      if (!wasInterrupted && !isResultRefused) {
+        throw e;
+      }
+    } finally {
+      if (!isAnswered) {
+        deliverSingly(room.results());
+      }
+    }
+  }
+
+  private JsonNode ask(RemoteSession session, Slots.Room room) {
+    synchronized (this) {
+      isAsking = true;
+      if (slots.isClosed()) {
+        thread.interrupt();
+      }
+    }
+    try {
+      ObjectNode claim = request(session).put("max", room.tasks()).put("wait", WAIT.toString());
+      WorkJson.withTexts(claim, "kinds", handlers.keySet());
+      for (Slots.Result it : room.results()) {
+        claim
+            .withArrayProperty("results")
+            .add(WorkJson.result(it.run().token(), it.report()).put("id", it.run().id()));
+      }
+      return waitingClient.postOnce(WORK, claim);
+    } finally {
+      synchronized (this) {
+        isAsking = false;
+        wasInterrupted = Thread.interrupted();
+      }
+    }
+  }
+
+  private ObjectNode request(RemoteSession session) {
+    ObjectNode claim = JsonNodeFactory.instance.objectNode().put("session", session.id());
+    name.ifPresent(it -> claim.put("worker", it));
+    return WorkJson.withTexts(claim, "capabilities", options.capabilities());
+  }
+
+  /** Asks for a task by its id. The session that holds the task gets it again. */
+  private void adopt(Strays.Stray stray) {
+    if (slots.hasRoom() && handlers.containsKey(stray.task().kind())) {
+      start(
+          client.post(WORK, request(stray.session()).put("task", stray.task().id())),
+          stray.session());
+    }
+  }
+
+  private void start(JsonNode tasks, RemoteSession session) {
+    for (JsonNode json : tasks) {
+      RunInput task = WorkJson.input(json);
+      RemoteRun run = new RemoteRun(task, session, client, slots, pool);
+      slots.add(run);
+      if (!session.isAlive()) {
+        run.stop();
+      }
+      pool.execute(() -> run.run(handlers.get(task.kind())));
+    }
+  }
+
+  private void deliverSingly(List<Slots.Result> results) {
+    results.forEach(it -> pool.execute(() -> it.run().deliver(it.report())));
+  }
+
+  private void pauseAfter(RuntimeException failure) {
+    boolean isForbidden =
+        failure instanceof ClientException it && it.code().equals(Optional.of("forbidden"));
+    if (isForbidden
+        && options.name().isEmpty()
+        && name.isPresent()
+        && failure.getMessage().contains(name.get())) {
+      name = Optional.empty();
+      return;
+    }
+    String problem = String.valueOf(failure.getMessage());
+    if (!problem.equals(lastProblem)) {
+      LOG.log(Level.WARNING, "the worker cannot claim tasks, and tries again: {0}", problem);
+    }
+    lastProblem = problem;
+    pauseMillis = Math.min(Math.max(FIRST_PAUSE_MILLIS, 2 * pauseMillis), LONGEST_PAUSE_MILLIS);
+    slots.awaitClose(pauseMillis);
+  }
+}

@@ -1,0 +1,315 @@
+package dev.mesh.client.worker;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.ClientException.Reason;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.lock.HeldLocks;
+import dev.mesh.client.lock.RemoteSession;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.RunHost;
+import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.RunTexts;
+import dev.mesh.task.replay.StepRequest;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/** Hosts one {@link HandlerRun}, and sends its steps and its end to the mesh. Thread-safe. */
+final class RemoteRun implements RunHost {
+  private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
+  private static final long PAUSE_MILLIS = 200;
+
+  /** How long a request is repeated at most. After that, the worker gives the task back. */
+  private static final long RETRY_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /** The largest result that may go with a claim. */
+  private static final int MAX_CARRIED_BYTES = 8 * 1024;
+
+  private final RunInput task;
+  private final RemoteSession session;
+  private final MeshClient client;
+  private final Slots slots;
+  private final Executor pool;
+  private final HandlerRun handlerRun;
+  private final long startNanos = System.nanoTime();
+  private final HeldLocks locks = new HeldLocks();
+  private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+  private final AtomicReference<String> unsentProgress = new AtomicReference<>();
+
+  /** Whether a thread has taken on the report. */
+  private final AtomicBoolean isEnded = new AtomicBoolean();
+
+  /** The failure that replaces the handler's end, because the mesh has refused a step. */
+  private volatile Optional<RunOutput> refusal = Optional.empty();
+
+  /** Whether the mesh may still count the task as held, although this run will send no result. */
+  private volatile boolean isDropped;
+
+  RemoteRun(RunInput task, RemoteSession session, MeshClient client, Slots slots, Executor pool) {
+    this.task = task;
+    this.session = session;
+    this.client = client;
+    this.slots = slots;
+    this.pool = pool;
+    this.handlerRun = new HandlerRun(task, this);
+  }
+
+  String id() {
+    return task.id();
+  }
+
+  long token() {
+    return task.token();
+  }
+
+  RemoteSession session() {
+    return session;
+  }
+
+  long ageNanos() {
+    return System.nanoTime() - startNanos;
+  }
+
+  /** Returns the threads that are inside the handler or one of its steps. */
+  Set<Thread> threads() {
+    return threads;
+  }
+
+  /** Returns whether the handler has returned, or should have. */
+  boolean isOver() {
+    return isEnded.get() || handlerRun.isStopped();
+  }
+
+  void stop() {
+    handlerRun.stop();
+  }
+
+  // ---- the run and its end
+
+  /** Runs the handler on this thread, and reports its end. */
+  void run(TaskHandler handler) {
+    AtomicReference<RunOutput> own = new AtomicReference<>();
+    try {
+      inHandler(() -> own.set(handlerRun.run(handler)));
+    } finally {
+      Thread.interrupted();
+      end(
+          refusal
+              .or(() -> Optional.ofNullable(own.get()))
+              .orElseGet(() -> failure("the worker has failed; see its log")));
+    }
+  }
+
+  private void inHandler(Runnable work) {
+    threads.add(Thread.currentThread());
+    try {
+      locks.recordDuring(work);
+    } finally {
+      threads.remove(Thread.currentThread());
+      slots.threadLeft(this);
+    }
+  }
+
+  /** Ends a stopped run without waiting for its handler. */
+  void abandon() {
+    end(refusal.orElseGet(handlerRun::stoppedReport));
+  }
+
+  private void end(RunOutput report) {
+    if (!isEnded.getAndSet(true) && !slots.release(this, carriable(report))) {
+      deliver(report);
+    }
+  }
+
+  private Optional<Slots.Result> carriable(RunOutput report) {
+    int bytes =
+        report.output().length() + report.requests().stream().mapToInt(StepRequest::bytes).sum();
+    if (report.outcome() == Outcome.STEP || bytes > MAX_CARRIED_BYTES) {
+      return Optional.empty();
+    }
+    return Optional.of(new Slots.Result(this, report));
+  }
+
+  /** Sends the end of the run in a request of its own. */
+  void deliver(RunOutput report) {
+    try {
+      if (report.outcome() != Outcome.STEP) {
+        sendResult(report);
+      } else if (!report.requests().isEmpty()) {
+        client.post(path("steps"), WorkJson.steps(token(), report.requests()));
+      }
+    } catch (ClientException | InvalidTaskException e) {
+      noteFailure(e);
+    } catch (InterruptedException e) {
+      isDropped = true;
+    } finally {
+      slots.reported(this, isDropped);
+    }
+  }
+
+  private void sendResult(RunOutput report) throws InterruptedException {
+    try {
+      post("result", WorkJson.result(token(), report));
+    } catch (ClientException | InvalidTaskException e) {
+      if (!isInvalid(e)) {
+        throw e;
+      }
+      // Finished steps must not run again when somebody retries the task.
+      storeIfValid(report.requests());
+      post("result", WorkJson.result(token(), failure(e.getMessage())));
+    }
+  }
+
+  private void storeIfValid(List<StepRequest> requests) throws InterruptedException {
+    try {
+      if (!requests.isEmpty()) {
+        post("steps", WorkJson.steps(token(), requests));
+      }
+    } catch (ClientException | InvalidTaskException e) {
+      if (!isInvalid(e)) {
+        throw e;
+      }
+    }
+  }
+
+  private static RunOutput failure(String why) {
+    return new RunOutput(
+        Outcome.PERMANENT_FAILURE, Bytes.utf8(RunTexts.shortenError(why)), List.of());
+  }
+
+  private static boolean isInvalid(RuntimeException failure) {
+    return !(failure instanceof ClientException it) || it.reason() == Reason.INVALID;
+  }
+
+  /** Drops the task, unless the failure says that the mesh has ended the run already. */
+  private void noteFailure(RuntimeException failure) {
+    boolean isRunOver =
+        failure instanceof ClientException it
+            && (it.reason() == Reason.NOT_FOUND
+                || Set.of("conflict", "gone").contains(it.code().orElse("")));
+    if (!isRunOver) {
+      isDropped = true;
+      LOG.log(Level.WARNING, "task ''{0}'' goes back to the mesh: {1}", id(), failure.getMessage());
+    }
+  }
+
+  // ---- requests
+
+  private String path(String route) {
+    return "/v1/tasks/" + id() + "/" + route;
+  }
+
+  private JsonNode post(String route, ObjectNode body) throws InterruptedException {
+    return repeat(() -> client.post(path(route), body));
+  }
+
+  /** Repeats a request while its failure is temporary and the session lives. */
+  private JsonNode repeat(Supplier<JsonNode> request) throws InterruptedException {
+    long firstNanos = System.nanoTime();
+    while (true) {
+      try {
+        return request.get();
+      } catch (ClientException e) {
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        }
+        boolean mayPass = e.isTemporary() || !e.outcomeKnown();
+        if (!mayPass || !session.isAlive() || System.nanoTime() - firstNanos > RETRY_NANOS) {
+          throw e;
+        }
+        Thread.sleep(PAUSE_MILLIS);
+      }
+    }
+  }
+
+  /** Sends the latest note, unless that was done. A note that gets lost is not sent again. */
+  void sendProgress() {
+    String note = unsentProgress.getAndSet(null);
+    if (note != null) {
+      client.post(path("progress"), WorkJson.token(token()).put("progress", note));
+    }
+  }
+
+  // ---- for the handler's run
+
+  @Override
+  public void store(List<StepRequest> requests) throws InterruptedException {
+    try {
+      post("steps", WorkJson.steps(token(), requests));
+    } catch (ClientException | InvalidTaskException e) {
+      throw stopAfter(e);
+    }
+  }
+
+  @Override
+  public HistoryPage read(int from) throws InterruptedException {
+    try {
+      return WorkJson.history(
+          repeat(() -> client.get(path("steps") + "?token=" + token() + "&from=" + from)));
+    } catch (ClientException e) {
+      throw stopAfter(e);
+    }
+  }
+
+  /** Stops the run, so that a handler that catches the exception cannot go on without its step. */
+  private CancellationException stopAfter(RuntimeException failure) {
+    if (isInvalid(failure)) {
+      refusal = Optional.of(failure(failure.getMessage()));
+    } else {
+      noteFailure(failure);
+    }
+    stop();
+    return new CancellationException(failure.getMessage());
+  }
+
+  @Override
+  public void execute(Runnable work) {
+    pool.execute(() -> inHandler(work));
+  }
+
+  @Override
+  public Optional<String> obstacleToWait() {
+    return locks
+        .any()
+        .map(
+            name ->
+                "the handler waits while it holds lock '%s', but a wait ends the run and so loses the lock; release the lock before the wait"
+                    .formatted(name));
+  }
+
+  @Override
+  public String describe(Throwable failure) {
+    String message = failure.getMessage();
+    String type = failure.getClass().getSimpleName();
+    if (message == null || message.isBlank()) {
+      return "it failed with %s and no message".formatted(type);
+    }
+    return message.contains(" ") ? message : type + ": " + message;
+  }
+
+  @Override
+  public void progress(String note) {
+    unsentProgress.set(Bytes.utf8(note).asUtf8()); // replaces a surrogate that the cut has split
+  }
+
+  @Override
+  public void print(String text) {
+    LOG.log(Level.INFO, "task ''{0}'': {1}", id(), text.stripTrailing());
+  }
+}

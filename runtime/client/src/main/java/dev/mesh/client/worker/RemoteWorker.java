@@ -1,0 +1,147 @@
+package dev.mesh.client.worker;
+
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskHandler;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Runs the handlers of a peer, with all their durable steps, in a program outside the mesh.
+ *
+ * <pre>{@code
+ * RemoteWorker worker = RemoteWorker.of(RemoteMesh.at("http://127.0.0.1:7070"));
+ * worker.handle("greet", String.class,
+ *     input -> CompletableFuture.completedStage("hello " + input.payload()));
+ * Runtime.getRuntime().addShutdownHook(new Thread(worker::close));
+ * }</pre>
+ *
+ * <p>The worker claims tasks from its first handler on, and keeps the JVM alive until it is closed.
+ * While no peer answers, it logs a warning and tries again. Thread-safe.
+ */
+public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
+  // Claims gets the tasks, Slots counts them, and Sessions holds them. RemoteRun sends steps and
+  // results. Supervisor stops the runs that are no longer wanted.
+
+  /** After this time without an answer, a request goes to the next peer. */
+  static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration DEFAULT_GRACE = Duration.ofSeconds(20);
+
+  /** How long stopped handlers get to return, and to run their {@code finally} blocks. */
+  private static final Duration STOP_TIME = Duration.ofMillis(500);
+
+  private final Slots slots;
+  private final Sessions sessions;
+  private final Claims claims;
+
+  /** Has as many threads as {@link Slots} and the limit of parallel steps allow. */
+  private final ExecutorService pool = Executors.newCachedThreadPool(daemons("mesh-worker-"));
+
+  private final ScheduledExecutorService checks =
+      Executors.newScheduledThreadPool(2, daemons("mesh-worker-checks-"));
+
+  private RemoteWorker(RemoteMesh mesh, WorkerOptions options) {
+    String name = options.name().orElseGet(RemoteWorker::uniqueName);
+    MeshClient client = mesh.client().withTimeouts(Duration.ZERO, ANSWER_TIMEOUT);
+    this.slots = new Slots(options.concurrency());
+    this.sessions = new Sessions(client, name, options.sessionTimeout(), slots);
+    this.claims = new Claims(client, name, options, slots, sessions, pool);
+    Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
+    repeat(supervisor::askMesh);
+    repeat(supervisor::abandonStuck);
+  }
+
+  /** Creates a worker with {@link WorkerOptions#DEFAULT}. */
+  public static RemoteWorker of(RemoteMesh mesh) {
+    return of(mesh, WorkerOptions.DEFAULT);
+  }
+
+  public static RemoteWorker of(RemoteMesh mesh, WorkerOptions options) {
+    return new RemoteWorker(mesh, options);
+  }
+
+  private static String uniqueName() {
+    return "worker-%s-%.8s".formatted(ProcessHandle.current().pid(), UUID.randomUUID());
+  }
+
+  private static ThreadFactory daemons(String prefix) {
+    AtomicInteger count = new AtomicInteger();
+    return work -> {
+      Thread thread = new Thread(work, prefix + count.incrementAndGet());
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the checks end with their executor
+  private void repeat(Runnable check) {
+    long millis = Supervisor.INTERVAL.toMillis();
+    checks.scheduleWithFixedDelay(check, millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalStateException if the worker is closed
+   */
+  @Override
+  public void handle(String kind, TaskHandler handler) {
+    if (slots.isClosed()) {
+      throw new IllegalStateException(
+          "the worker is closed, and cannot handle '%s'; create another one".formatted(kind));
+    }
+    claims.handle(Task.checkKind(kind), handler);
+  }
+
+  /** Closes the worker with a grace time of 20 s. */
+  @Override
+  public void close() {
+    close(DEFAULT_GRACE);
+  }
+
+  /**
+   * Claims no more tasks, and lets the running handlers finish for up to {@code grace}. Then
+   * interrupts the rest and gives their tasks back, which uses up none of their retries. An
+   * interrupt of the calling thread ends the grace time.
+   */
+  public synchronized void close(Duration grace) {
+    if (pool.isShutdown()) {
+      return;
+    }
+    boolean wasInterrupted =
+        !completes(() -> claims.stop(STOP_TIME)) || !completes(() -> slots.awaitReports(grace));
+    slots.alive().forEach(RemoteRun::stop);
+    wasInterrupted |= !completes(() -> slots.awaitReports(STOP_TIME));
+    slots.alive().forEach(run -> pool.execute(run::abandon));
+    wasInterrupted |= !completes(() -> slots.awaitReports(ANSWER_TIMEOUT));
+    sessions.closeAll();
+    checks.shutdownNow();
+    pool.shutdown();
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private interface Wait {
+    void run() throws InterruptedException;
+  }
+
+  /** Returns false if the wait was interrupted. */
+  private static boolean completes(Wait wait) {
+    try {
+      wait.run();
+      return true;
+    } catch (InterruptedException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package dev.mesh.client.worker;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The regular checks of a worker's runs. Short runs cause no requests. */
+final class Supervisor {
+  static final Duration INTERVAL = Duration.ofMillis(500);
+
+  private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
+  private static final Set<String> HELD = Set.of("awarded", "running");
+
+  /** So many of the longest ids fit into the URL of a request. */
+  private static final int IDS_PER_REQUEST = 30;
+
+  /** A handler has this many intervals to follow its interrupt. */
+  private static final int PATIENCE = 2;
+
+  private static final int LOGGED_FRAMES = 20;
+
+  private final MeshClient client;
+  private final Slots slots;
+  private final Sessions sessions;
+  private final Executor pool;
+
+  /** For each run that is over but has threads, how many checks have seen it so. */
+  private Map<RemoteRun, Integer> lingering = Map.of();
+
+  Supervisor(MeshClient client, Slots slots, Sessions sessions, Executor pool) {
+    this.client = client;
+    this.slots = slots;
+    this.sessions = sessions;
+    this.pool = pool;
+  }
+
+  /** Stops the runs that the mesh no longer wants, and sends the progress of the others. */
+  void askMesh() {
+    List<RemoteRun> runs = slots.alive().stream().filter(it -> !it.isOver()).toList();
+    List<RemoteRun> old =
+        runs.stream().filter(it -> it.ageNanos() > INTERVAL.toNanos() / 2).toList();
+    try {
+      sessions.closeUnused();
+      for (int from = 0; from < old.size(); from += IDS_PER_REQUEST) {
+        stopUnwanted(old.subList(from, Math.min(from + IDS_PER_REQUEST, old.size())));
+      }
+      runs.stream().filter(it -> !it.isOver()).forEach(RemoteRun::sendProgress);
+    } catch (ClientException e) {
+      // If the mesh stays out of reach, the loss of the session stops the runs.
+      LOG.log(Level.DEBUG, "the worker cannot check its tasks: {0}", e.getMessage());
+    }
+  }
+
+  private void stopUnwanted(List<RemoteRun> runs) {
+    String ids = runs.stream().map(RemoteRun::id).collect(Collectors.joining(","));
+    JsonNode tasks = client.get("/v1/tasks?ids=" + ids);
+    for (int i = 0; i < tasks.size(); i++) {
+      JsonNode task = tasks.get(i);
+      RemoteRun run = runs.get(i);
+      boolean isHeld =
+          HELD.contains(task.path("status").asText()) && task.path("token").asLong() == run.token();
+      if (!isHeld && !task.path("stale").asBoolean()) {
+        run.stop();
+      }
+    }
+  }
+
+  /** Takes the slots from the handlers that ignore their interrupt. Sends no request itself. */
+  void abandonStuck() {
+    Map<RemoteRun, Integer> next = new HashMap<>();
+    slots.alive().stream()
+        .filter(RemoteRun::isOver)
+        .forEach(run -> next.put(run, Math.min(lingering.getOrDefault(run, 0), PATIENCE + 1) + 1));
+    lingering = next;
+    next.forEach(
+        (run, checks) -> {
+          if (checks == PATIENCE + 1) {
+            run.threads().forEach(thread -> warn(run, thread));
+            pool.execute(run::abandon);
+          }
+        });
+  }
+
+  private void warn(RemoteRun run, Thread thread) {
+    String stack =
+        Stream.of(thread.getStackTrace())
+            .limit(LOGGED_FRAMES)
+            .map(it -> "\n\tat " + it)
+            .collect(Collectors.joining());
+    LOG.log(
+        Level.WARNING,
+        "the handler of task ''{0}'' ignores its interrupt, and loses its slot; once such handlers"
+            + " outnumber the slots, the worker claims fewer tasks{1}",
+        run.id(),
+        stack);
+  }
+}
