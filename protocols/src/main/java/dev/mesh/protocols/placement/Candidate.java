@@ -50,7 +50,7 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
             .sorted()
             .toList();
     if (!draining.isEmpty()) {
-      return "every peer that can run it is draining: %s; 'mesh drain PEER --undo' ends that"
+      return "every peer that can run it is draining, or its handlers hang or wait: %s; 'mesh status' tells which, and 'mesh drain PEER --undo' ends a drain"
           .formatted(String.join(", ", draining));
     }
     Comparator<CapabilityMatch> byFit =
@@ -75,7 +75,8 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
     }
     return String.format(
         Locale.ROOT,
-        "no peer with a handler offers at least %s of the capabilities %s; the best is %s with %.2f",
+        "no peer with a handler offers at least %s of the capabilities %s; the best is %s with"
+            + " %.2f",
         CapabilityMatch.MIN_COVERAGE,
         requirement.capabilities(),
         best.peer(),

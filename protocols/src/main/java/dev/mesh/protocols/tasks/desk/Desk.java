@@ -342,6 +342,10 @@ public final class Desk {
     return !Candidate.among(workers.present(), requirement).isEmpty();
   }
 
+  int peers() {
+    return ring.peers();
+  }
+
   /** Returns whether a peer of the mesh is away, or has not made its bid to this leader yet. */
   boolean missesPeer() {
     return workers.present().size() < ring.peers();

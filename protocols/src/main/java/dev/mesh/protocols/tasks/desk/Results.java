@@ -213,8 +213,10 @@ final class Results {
     TaskRow.Unfit unfit = task.waits().unfit();
     Requirement elsewhere =
         Requirement.fromBytes(task.requirement()).avoiding(List.of(holder.peer().value()));
+    // A peer that has just started bids before its application has registered its handlers.
+    int rounds =
+        holder.isOutside() || desk.missesPeer() ? MAX_ROUNDS : Math.min(1, desk.peers() - 1);
     return unfit.workers().size() < TaskRow.Unfit.MAX_WORKERS
-        && (desk.hasWorkerFor(elsewhere)
-            || (unfit.rounds() < MAX_ROUNDS && (holder.isOutside() || desk.missesPeer())));
+        && (desk.hasWorkerFor(elsewhere) || unfit.rounds() < rounds);
   }
 }

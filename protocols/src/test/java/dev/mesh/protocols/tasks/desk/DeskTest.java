@@ -392,7 +392,10 @@ class DeskTest {
             byHash, 0, 0, 0, Long.MAX_VALUE, Predecessors.NONE, Optional.empty(), Optional.empty());
     IntStream.range(0, 10).forEach(i -> desk.submit("t" + i, spec, ""));
     assertTrue(
-        found("t0").why().orElseThrow().startsWith("every peer that can run it is draining: a"));
+        found("t0")
+            .why()
+            .orElseThrow()
+            .startsWith("every peer that can run it is draining, or its handlers hang or wait: a"));
     desk.offer(B, 10);
     assertEquals(10, desk.orders.get(B.peer()).awards().size());
   }

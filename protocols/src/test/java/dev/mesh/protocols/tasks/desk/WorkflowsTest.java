@@ -294,7 +294,7 @@ class WorkflowsTest {
   // ---- other workers, and attempts
 
   @Test
-  void aTaskThatOnePeerCannotRunGoesToAnotherAndFailsAtTheLast() {
+  void aTaskThatOnePeerCannotRunGoesToAnotherAndFailsWhenAllHaveTriedTwice() {
     AwardedTask run = start("t", spec().retries(3));
     desk.offer(B, 1);
     desk.end(A, run, Outcome.WRONG_VERSION, "left out 'check'");
@@ -302,6 +302,9 @@ class WorkflowsTest {
     assertEquals(0, desk.view("t").record().tries().failures());
 
     desk.end(B, second, Outcome.WRONG_VERSION, "left out 'check'");
+    desk.pass(TaskRow.Unfit.MILLIS);
+    desk.end(A, desk.award(A), Outcome.WRONG_VERSION, "left out 'check'");
+    desk.end(B, desk.award(B), Outcome.WRONG_VERSION, "left out 'check'");
 
     assertEquals(Phase.FAILED, desk.view("t").phase());
   }

@@ -13,6 +13,10 @@ import java.util.Map;
 final class LeaseMargins {
   private static final long MAX_MARGIN_MILLIS = 1_000;
   private static final int LEASE_PER_MARGIN = 10;
+
+  /** The margin of the shortest lease. */
+  private static final long RENEWAL_MILLIS = 100;
+
   private static final int MAX_REMEMBERED = 4_096;
 
   /** When the margin of each of the latest sessions ends. */
@@ -33,13 +37,22 @@ final class LeaseMargins {
    * @param askedAt when the session was asked for; its time-out began later
    */
   synchronized void add(String session, Duration lease, long askedAt) {
-    ends.put(session, askedAt + marginMillis(lease));
+    put(session, askedAt + marginMillis(lease));
+  }
+
+  /** Records a renewal, which also stands for the further ones of the next moment. */
+  synchronized void renewed(String session, long askedAt) {
+    put(session, askedAt + RENEWAL_MILLIS);
+  }
+
+  private void put(String session, long end) {
+    ends.merge(session, end, Math::max);
     if (ends.size() > MAX_REMEMBERED) {
       ends.remove(ends.keySet().iterator().next());
     }
   }
 
-  /** Returns whether a session certainly lasts for its whole lease from now on. */
+  /** Returns whether a session needs no renewal now. */
   synchronized boolean hasMargin(String session, long now) {
     Long end = ends.get(session);
     return end != null && now < end;

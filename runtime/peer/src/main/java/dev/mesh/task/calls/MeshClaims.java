@@ -94,7 +94,7 @@ final class MeshClaims implements StepClaims {
     }
     return claim
         .session()
-        .map(id -> renewSession(id).thenCompose(renewed -> claimUnder(id, claim, gone)))
+        .map(id -> renewNow(id).thenCompose(renewed -> claimUnder(id, claim, gone)))
         .orElseGet(() -> openSession(claim).thenCompose(kept -> claimUnder(kept, claim, gone)))
         .exceptionallyCompose(MeshClaims::translate);
   }
@@ -154,11 +154,16 @@ final class MeshClaims implements StepClaims {
             });
   }
 
-  /** Makes sure that a session lasts for its whole lease from now on. */
+  /** Renews a session, unless that would make no difference. */
   private CompletionStage<Void> renewSession(String session) {
     return margins.hasMargin(session, MeshClock.monotonicMillis())
         ? CompletableFuture.completedStage(null)
-        : sessions.renew(session);
+        : renewNow(session);
+  }
+
+  private CompletionStage<Void> renewNow(String session) {
+    long now = MeshClock.monotonicMillis();
+    return sessions.renew(session).thenRun(() -> margins.renewed(session, now));
   }
 
   private static boolean hasEnded(Throwable failure) {

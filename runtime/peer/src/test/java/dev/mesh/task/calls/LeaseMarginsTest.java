@@ -34,4 +34,12 @@ class LeaseMarginsTest {
     assertFalse(margins.hasMargin("s0", 0));
     assertTrue(margins.hasMargin("s1", 0));
   }
+
+  @Test
+  void oneRenewalStandsForThoseOfTheNextMoment() {
+    LeaseMargins renewals = new LeaseMargins();
+    renewals.renewed("own", 1_000);
+    assertTrue(renewals.hasMargin("own", 1_099));
+    assertFalse(renewals.hasMargin("own", 1_100));
+  }
 }
