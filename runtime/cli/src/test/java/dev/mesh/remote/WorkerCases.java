@@ -226,6 +226,30 @@ abstract class WorkerCases extends RemoteFixture {
   }
 
   @Test
+  void aWorkerThatIsCutOffStopsItsHandlerBeforeAnotherGetsTheTask() throws Exception {
+    try (Proxy proxy = new Proxy(url())) {
+      worker(
+          RemoteMesh.at(proxy.url()),
+          ONE_SLOT.sessionTimeout(Duration.ofSeconds(2)),
+          "cut",
+          steps -> {
+            effects.add("started");
+            try {
+              gate.acquire();
+            } finally {
+              effects.add("stopped");
+            }
+            return completedStage(DONE);
+          });
+      String id = mesh.submit(Task.of("cut"));
+      until(() -> !effects.isEmpty());
+      proxy.fail();
+      worker(mesh, ONE_SLOT, "cut", steps -> completedStage(effects.toString().getBytes(UTF_8)));
+      assertEquals("[started, stopped]", mesh.result(id, LONG).value().asUtf8());
+    }
+  }
+
+  @Test
   void survivesALostClaimAndALostAddressWithoutRunningAnythingTwice() throws Exception {
     try (Proxy proxy = new Proxy(url())) {
       worker(

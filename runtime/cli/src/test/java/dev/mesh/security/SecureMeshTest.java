@@ -15,9 +15,12 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.KeyFile;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.mcp.TestAgent;
 import dev.mesh.node.NodeException;
 import dev.mesh.node.TestNode;
+import dev.mesh.task.Task;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
@@ -31,6 +34,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -97,6 +101,16 @@ class SecureMeshTest {
 
   private static void assertRefused(String reason, Executable request) {
     assertHas(reason, assertThrows(ClientException.class, request).getMessage());
+  }
+
+  @Test
+  void aWorkerWithoutANameWorksUnderTheNameOfItsToken() {
+    RemoteMesh remote = new RemoteMesh(newClient("packer", "work"));
+    try (RemoteWorker worker = RemoteWorker.of(remote)) {
+      worker.handle(
+          "pack", steps -> CompletableFuture.completedStage(steps.step("box", () -> new byte[1])));
+      assertEquals("packer", remote.run(Task.of("pack"), TIMEOUT).peer().orElseThrow().value());
+    }
   }
 
   @Test

@@ -213,7 +213,9 @@ final class Claims {
       name = Optional.empty();
       return;
     }
-    String problem = String.valueOf(failure.getMessage());
+    // The worker itself deals with a claim that may have taken effect.
+    String problem =
+        String.valueOf(failure.getMessage()).replaceFirst("; the write may have .*", "");
     if (!problem.equals(lastProblem)) {
       LOG.log(Level.WARNING, "the worker cannot claim tasks, and tries again: {0}", problem);
     }
