@@ -141,15 +141,9 @@ public final class ClusterMembership {
     return addresses;
   }
 
-  /** Returns the addresses of the members with these ids, strangers included. */
-  Set<Address> addresses(Set<PeerId> peers) {
-    Set<Address> addresses = new HashSet<>();
-    for (Member member : cluster.state().getMembers()) {
-      if (peers.contains(peerOrStranger(member))) {
-        addresses.add(member.address());
-      }
-    }
-    return addresses;
+  /** Returns the members with these ids, strangers included, that are not down yet. */
+  List<Member> named(Set<PeerId> peers) {
+    return members().stream().filter(member -> peers.contains(peerOrStranger(member))).toList();
   }
 
   private Optional<PeerId> peer(Member member) {

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -22,9 +21,12 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.cluster.typed.Subscribe;
+import org.apache.pekko.remote.UniqueAddress;
+import org.apache.pekko.remote.artery.QuarantinedEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -173,10 +175,18 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
       LOG.info("Removing {} from the cluster: this side has the majority", lost);
       peer.record(new MeshEvent.PeersRemoved(lost));
       removed = lost;
+      members.named(lost).forEach(this::markUnreachable);
     }
-    for (Address address : members.addresses(lost)) {
-      cluster.manager().tell(Down.apply(address));
-    }
+    members.named(lost).forEach(member -> cluster.manager().tell(Down.apply(member.address())));
+  }
+
+  /**
+   * Pekko removes a downed member only once it is unreachable, and its own failure detector is
+   * slow. Until then, a peer that has restarted at the same address could not join.
+   */
+  private void markUnreachable(Member member) {
+    UniqueAddress node = new UniqueAddress(member.address(), member.uniqueAddress().longUid());
+    getContext().getSystem().classicSystem().eventStream().publish(new QuarantinedEvent(node));
   }
 
   private static long nowMillis() {
