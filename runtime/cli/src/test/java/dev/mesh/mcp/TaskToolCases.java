@@ -42,6 +42,20 @@ abstract class TaskToolCases extends McpFixture {
   }
 
   @Test
+  void anAgentGetsTheResultsOfPredecessorsAndCanFailForGood() {
+    ann.call("task_submit", "id: survey, kind: echo, payload: swamp");
+    ann.call(
+        "task_submit",
+        "id: dig, kind: dig, after: [survey], retries: 3, timeout: 1h, backoff {first: 1s, longest:"
+            + " 1m}");
+
+    JsonNode task = bob.call("task_claim", "kinds: [dig], wait: 30s").path("task");
+    assertEquals("swamp", task.at("/predecessors/0/result").asText());
+    String failure = "id: dig, error: too wet, permanent: true, token: " + task.path("token");
+    assertEquals("failed", bob.call("task_complete", failure).path("status").asText());
+  }
+
+  @Test
   void listsTheTasksThatClaimsTakeInTheirOrder() {
     ann.call("task_submit", "id: z-older, kind: paint");
     ann.call("task_submit", "id: a-newer, kind: paint");

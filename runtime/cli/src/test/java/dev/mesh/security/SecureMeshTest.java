@@ -249,6 +249,12 @@ class SecureMeshTest {
     assertRefused(
         "cannot act as 'ann'", () -> new TestAgent(eve, "agent=ann").call("read_messages", ""));
     assertRefused("'eve' does not hold", () -> eve.post("/v1/tasks/t/result", json(result)));
+    String steps = result.replace("result: r", "steps: [{name: a}]");
+    String history = result.replace("result: r, token: ", "/v1/tasks/t/steps?token=");
+    assertRefused("'eve' does not hold", () -> eve.post("/v1/tasks/t/steps", json(steps)));
+    assertRefused("'eve' does not hold", () -> eve.get(history));
+    ann.post("/v1/tasks/t/steps", json(steps));
+    assertEquals("a", ann.get(history).at("/steps/0/name").asText());
     TestAgent agent = new TestAgent(eve, "");
     assertHas("'eve' does not hold", agent.refusal("task_complete", "id: t, " + result));
     assertHas(

@@ -9,6 +9,7 @@ import dev.mesh.task.Task;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,33 @@ class RunningTaskTest {
     startScript("loud", "echo fir''st; seq 100000");
     awaitText("task loud", "99999\n100000");
     assertFalse(peer.run(0, "task loud").contains("first"));
+  }
+
+  @Test
+  void retriesAnAttemptThatTakesTooLong() {
+    String submit = "submit --kind sleep --payload 10m --retries 1 --timeout 100ms --backoff ";
+    peer.run(0, submit + "1ms..5ms --id slow");
+    for (String text : List.of("status    failed", "attempt   2", "time-out of 100 ms")) {
+      awaitText("task slow", text);
+    }
+    assertHas("is not like 1s..1m", peer.run(2, submit + "1s-1m"));
+  }
+
+  @Test
+  void queuesSignalsAndShowsThePublishedState() {
+    peer.mesh()
+        .tasks()
+        .handle(
+            "cart",
+            steps -> {
+              steps.signal("item");
+              steps.publish(List.of(steps.nextSignal("item").as(Integer.class).get()));
+              return CompletableFuture.completedStage(steps.signal("paid"));
+            });
+    peer.run(0, "submit --kind cart --id cart");
+    List.of("1 --id a", "1 --id a", "2 --id b")
+        .forEach(it -> peer.run(0, "signal cart item " + it));
+    awaitText("task cart", "state     [2]");
   }
 
   @Test

@@ -1,0 +1,1337 @@
+"""Tasks and durable workflows of a mesh, for Python. Copy this file; it needs no other package.
+
+    worker = mesh.Worker(mesh.Client("http://127.0.0.1:7070"))
+
+    @worker.handle("order")
+    def order(task: mesh.Task) -> str:
+        receipt = task.step("charge", charge, task.payload)
+        task.signal("approved")
+        return task.step("ship", ship, receipt, retries=5)
+
+    worker.run()
+
+Whatever a handler has seen and acted on is stored with its task, and every later run sees the same.
+
+Begin with Client, Worker and Task. _Flow has the rules of a replay, _Steps runs and retries steps,
+and _History talks to the ledger. They write the same entries as the Java package
+dev.mesh.task.replay, so a change of the rules belongs in both.
+"""
+
+from __future__ import annotations
+
+import ast
+import base64
+import contextlib
+import http.client
+import itertools
+import json
+import logging
+import os
+import queue
+import re
+import signal
+import socket
+import ssl
+import sys
+import threading
+import time
+import traceback
+import urllib.parse
+import uuid
+from collections import Counter
+from datetime import timedelta
+from typing import Any, Callable, Generic, Iterable, Iterator, NamedTuple, NoReturn, TypeVar, Union
+
+__all__ = ["Cancelled", "Client", "MeshError", "NotCompleted", "Pending", "PermanentFailure",
+           "Task", "Worker", "WrongVersion"]
+
+T = TypeVar("T")
+Json = dict[str, Any]
+Seconds = Union[float, timedelta]
+Handler = Callable[["Task"], Any]
+
+_log = logging.getLogger("mesh")
+_this_thread = threading.local()
+
+_MAX_VALUE_BYTES = 256 * 1024
+_MAX_STATE_BYTES = 32 * 1024
+_MAX_TEXT = 2_000
+_MAX_AWAITED = 100
+_OLD_WAY = "let older tasks take their old way (see version), and retry this task"
+
+
+class MeshError(Exception):
+    """A request that was refused with an HTTP status, or that no peer has answered (status 0)."""
+
+    def __init__(self, message: str, status: int = 0) -> None:
+        super().__init__(message)
+        self.status = status
+
+    @property
+    def is_passing(self) -> bool:
+        """Whether the same request may succeed later. It may have taken effect, too."""
+        return self.status in (0, 408, 429) or self.status >= 500
+
+
+class NotCompleted(Exception):
+    """A task, a child or a predecessor has ended without a result."""
+
+
+class PermanentFailure(Exception):
+    """A failure that no retry can help, neither of the step nor of the task."""
+
+
+class WrongVersion(Exception):
+    """This code cannot run the task. Other workers get it, and no retry is used."""
+
+
+class Cancelled(Exception):
+    """The task was cancelled, or has expired. Steps after this exception clean up."""
+
+
+class _Left(BaseException):
+    """Takes the thread out of the handler, because the run has ended. Handlers let it pass."""
+
+
+# ---- values
+
+
+def _dump(value: Any) -> bytes:
+    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+
+
+def _encode(value: Any) -> bytes:
+    """Writes bytes as they are, None as nothing, and any other value as JSON."""
+    return value if isinstance(value, bytes) else b"" if value is None else _dump(value)
+
+
+def _decode(data: bytes) -> Any:
+    """Reads JSON, or else text, or else bytes."""
+    with contextlib.suppress(ValueError):
+        return json.loads(data.decode(), parse_constant=str) if data else None
+    with contextlib.suppress(ValueError):
+        return data.decode()
+    return data
+
+
+def _field(name: str, data: bytes) -> Json:
+    try:
+        return {name: data.decode()}
+    except UnicodeDecodeError:
+        return {name + "Base64": base64.b64encode(data).decode()}
+
+
+def _bytes_of(fields: Json, name: str) -> bytes:
+    return base64.b64decode(fields.get(name + "Base64", "")) or fields.get(name, "").encode()
+
+
+def _seconds(span: Seconds) -> float:
+    return span.total_seconds() if isinstance(span, timedelta) else span
+
+
+def _millis(span: Seconds) -> int:
+    return round(1000 * min(max(_seconds(span), 0), 365_000 * 86_400))
+
+
+def _path(task_id: str, *more: str) -> str:
+    return "/v1/tasks/" + "/".join(urllib.parse.quote(it, safe=":") for it in (task_id, *more))
+
+
+# ---- failures
+
+
+def _text_of(value: Any) -> str:
+    try:
+        return str(value)[:_MAX_TEXT]
+    except Exception:
+        return type(value).__name__
+
+
+def _describe(error: BaseException) -> str:
+    return f"{type(error).__name__}: {_text_of(error)}"
+
+
+def _literal(value: Any) -> str:
+    """Writes a value as a Python literal; any other object becomes its text."""
+    with contextlib.suppress(Exception):
+        source = repr(value)
+        if len(source) <= _MAX_TEXT and ast.literal_eval(source) == value:
+            return source
+    return repr(_text_of(value))
+
+
+def _freeze(error: Exception) -> bytes:
+    """Writes a failure under its class, or the nearest base class that a later run can find."""
+    args = OSError.__reduce__(error)[1] if isinstance(error, OSError) else error.args
+    parts = {"args": [_literal(it) for it in args],
+             "fields": {name: _literal(it) for name, it in vars(error).items()}}
+    for kind in type(error).__mro__:
+        entry = json.dumps({"type": f"{kind.__module__}:{kind.__qualname__}",
+                            "message": _text_of(error), "python": parts}).encode()
+        with contextlib.suppress(Exception):
+            if len(entry) <= _MAX_VALUE_BYTES and type(_thaw(entry)) is kind:
+                return entry
+    return _freeze(Exception(_describe(error)))
+
+
+def _thaw(entry: bytes) -> Exception:
+    """Creates a stored failure again. Imports nothing, and calls only a built-in __init__."""
+    stored = json.loads(entry)
+    module, _, name = stored["type"].partition(":")
+    kind: Any = sys.modules[module]
+    for part in name.split("."):
+        kind = getattr(kind, part)
+    if not issubclass(kind, Exception):
+        raise TypeError(f"{name} is no exception")
+    args = [ast.literal_eval(it) for it in stored["python"]["args"]]
+    error: Exception = kind.__new__(kind, *args)
+    next(it for it in kind.__mro__ if it.__module__ == "builtins").__init__(error, *args)
+    vars(error).update({key: ast.literal_eval(it) for key, it in stored["python"]["fields"].items()})
+    return error
+
+
+def _with_causes(error: BaseException | None) -> Iterator[BaseException]:
+    for _ in range(20):
+        if error is not None:
+            yield error
+            error = error.__cause__
+
+
+# ---- the client
+
+
+class Client:
+    """Submits and follows tasks. Thread-safe. A request moves on to the next peer if one fails.
+
+    urls: the peers, as a list or separated by commas; MESH_URL by default
+    token, ca: for a secure mesh, a token and the file ca.pem; MESH_HTTP_TOKEN and MESH_KEYS by default
+    patience: how long a request is repeated while no peer can answer it
+    """
+
+    def __init__(self, urls: str | Iterable[str] | None = None, *, token: str | None = None,
+                 ca: str | None = None, patience: Seconds = 60) -> None:
+        ca = ca or os.environ.get("MESH_KEYS")
+        urls = urls or os.environ.get("MESH_URL") or f"{'https' if ca else 'http'}://127.0.0.1:7070"
+        listed = urls.split(",") if isinstance(urls, str) else urls
+        self._peers = [urllib.parse.urlsplit(it.strip().rstrip("/")) for it in listed]
+        for peer in self._peers:
+            if peer.scheme not in ("http", "https") or not peer.hostname or peer.port == 0:
+                raise ValueError(f"'{peer.geturl()}' is no address like http://127.0.0.1:7070")
+        is_secure = any(it.scheme == "https" for it in self._peers)
+        self._tls = ssl.create_default_context(cafile=ca) if is_secure else None
+        self._headers = {"Content-Type": "application/json"}
+        if token := token or os.environ.get("MESH_HTTP_TOKEN"):
+            self._headers["Authorization"] = "Bearer " + token.strip()
+        self._has_named_token = is_secure and bool(token)
+        self._patience = _seconds(patience)
+        self._current = 0
+        self._idle: list[list[http.client.HTTPConnection]] = [[] for _ in self._peers]
+
+    def submit(self, kind: str, payload: Any = None, **fields: Any) -> str:
+        """Returns the id of a new task once it is stored. The fields are those of POST /v1/tasks."""
+        task = {**fields, "kind": kind, **_field("payload", _encode(payload))}
+        task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
+        answer = self.request("POST", "/v1/tasks", task)
+        if "warning" in answer:
+            _log.warning("%s", answer["warning"])
+        return str(answer["id"])
+
+    def result(self, task_id: str, timeout: Seconds | None = None) -> Any:
+        """Waits for the result of a task. Raises NotCompleted or TimeoutError."""
+        own_kinds = getattr(_this_thread, "kinds", ())
+        if own_kinds and self.get(task_id)["kind"] in own_kinds:
+            raise PermanentFailure(f"a handler blocks on task '{task_id}', which may need its slot;"
+                                   " start that task with child(), and wait with get()")
+        end = time.monotonic() + (float("inf") if timeout is None else _seconds(timeout))
+        while True:
+            wait = max(0, min(20, end - time.monotonic()))
+            task = self.request("GET", f"{_path(task_id)}?wait={_millis(wait)}ms", timeout=wait + 15)
+            status = task["status"]
+            if status == "completed":
+                return _decode(_bytes_of(task, "result"))
+            if status in ("failed", "cancelled", "expired"):
+                reason = f": {task['error']}" if "error" in task else ""
+                raise NotCompleted(f"task '{task_id}' has ended as {status}{reason}")
+            if time.monotonic() >= end:
+                raise TimeoutError(f"task '{task_id}' is still {status}; wait again, or cancel it")
+
+    def get(self, task_id: str) -> Json:
+        """Returns a task as GET /v1/tasks/ID shows it, with "status" and the published "state"."""
+        return dict(self.request("GET", _path(task_id)))
+
+    def signal(self, task_id: str, name: str, value: Any = None, *, id: str | None = None) -> None:
+        """Sends a signal. With an id it is queued, once; without, only the first value counts."""
+        query = "" if id is None else "?" + urllib.parse.urlencode({"id": id})
+        self.request("POST", _path(task_id, "signals", name) + query, _encode(value))
+
+    def cancel(self, task_id: str) -> None:
+        """Cancels a task and its children. A workflow then cleans up as the task ID:cleanup."""
+        self.request("DELETE", _path(task_id))
+
+    def retry(self, task_id: str) -> None:
+        """Runs a failed task again, with its history."""
+        self.request("POST", _path(task_id, "retry"))
+
+    def request(self, method: str, path: str, body: Json | bytes | None = None, *,
+                timeout: float = 15, patience: float | None = None) -> Any:
+        """Calls a route that may safely be repeated, and returns its JSON. Raises MeshError."""
+        end = time.monotonic() + (self._patience if patience is None else patience)
+        spare_tries, pause = len(self._peers), 0.05
+        while True:
+            try:
+                return self._send(method, path, body, timeout, set())
+            except MeshError as error:
+                if not error.is_passing or (spare_tries <= 0 and time.monotonic() >= end):
+                    raise
+            spare_tries -= 1
+            if spare_tries < 0:
+                time.sleep(pause)
+                pause = min(2 * pause, 1)
+
+    def _send(self, method: str, path: str, body: Json | bytes | None, timeout: float,
+              waiting: set[socket.socket]) -> Any:
+        """Tries a request once. Its socket is in `waiting` until the answer has come."""
+        index = self._current
+        peer = self._peers[index]
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        try:
+            status, text = self._exchange(index, method, peer.path + path, data, timeout, waiting)
+            answer = _decode(text)
+            if status < 300:
+                return answer
+            message = answer.get("message") if isinstance(answer, dict) else None
+            error = MeshError(message or f"{peer.geturl()} answers {status}", status)
+        except ssl.SSLCertVerificationError as cause:
+            raise MeshError(f"{peer.geturl()} is not trusted ({cause.verify_message}); give the"
+                            " mesh's ca.pem as ca or in MESH_KEYS", 401) from cause
+        except (OSError, http.client.HTTPException) as cause:
+            self._close_idle(index)
+            error = MeshError(f"{peer.geturl()} does not answer: {_describe(cause)}")
+        if error.is_passing and self._current == index:
+            self._current = (index + 1) % len(self._peers)
+        raise error
+
+    def _exchange(self, index: int, method: str, target: str, data: bytes | None, timeout: float,
+                  waiting: set[socket.socket]) -> tuple[int, bytes]:
+        connection = self._connect(index)
+        sock = connection.sock
+        try:
+            sock.settimeout(timeout)
+            connection.request(method, target, data, self._headers)
+            waiting.add(sock)
+            response = connection.getresponse()
+            text = response.read()
+        except BaseException:
+            connection.close()
+            raise
+        finally:
+            waiting.discard(sock)
+        if connection.sock is not None:
+            self._idle[index].append(connection)
+        return response.status, text
+
+    def _connect(self, index: int) -> http.client.HTTPConnection:
+        with contextlib.suppress(IndexError):
+            return self._idle[index].pop()
+        peer = self._peers[index]
+        connection = (http.client.HTTPSConnection(peer.netloc, timeout=3, context=self._tls)
+                      if peer.scheme == "https" else http.client.HTTPConnection(peer.netloc, timeout=3))
+        connection.connect()
+        return connection
+
+    def _close_idle(self, index: int) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle[index].pop().close()
+
+    def close(self) -> None:
+        """Closes the connections that are kept for later requests."""
+        for index in range(len(self._peers)):
+            self._close_idle(index)
+
+
+# ---- the worker
+
+
+class Worker:
+    """Claims tasks, and runs their handlers on `concurrency` threads.
+
+    name: shown with its tasks; by default that of the token, or else the host and the process id
+    lease: 1 second to 1 hour; so long after the worker has died, others get its tasks
+    grace: how long stop() waits for running handlers
+    """
+
+    def __init__(self, client: Client | None = None, *, name: str | None = None,
+                 concurrency: int = 8, capabilities: Iterable[str] = (), lease: Seconds = 15,
+                 grace: Seconds = 30) -> None:
+        if concurrency < 1:
+            raise ValueError(f"the concurrency is {concurrency}; choose 1 or more")
+        self.client = client or Client()
+        if name is None and not self.client._has_named_token:
+            name = re.sub(r"[^A-Za-z0-9._-]", "-", f"{socket.gethostname()[:80]}-{os.getpid()}")
+        self._claim = {"worker": name, "capabilities": list(capabilities),
+                       "lease": f"{_millis(lease)}ms"}
+        self._concurrency = concurrency
+        self._lease = _seconds(lease)
+        self._grace = _seconds(grace)
+        self._handlers: dict[str, Handler] = {}
+        self._slots: set[threading.Thread] = set()
+        self._runs: dict[threading.Thread, _Run] = {}
+        self._polls: set[socket.socket] = set()
+        self._stopping = threading.Event()
+        self._stopped = threading.Event()
+        self._refusal: MeshError | None = None
+
+    def handle(self, kind: str) -> Callable[[Handler], Handler]:
+        """Registers the decorated function for a kind of tasks. What it returns is the result."""
+        def register(handler: Handler) -> Handler:
+            if self._slots or kind in self._handlers:
+                raise ValueError(f"register one handler for kind '{kind}', before the worker starts")
+            self._handlers[kind] = handler
+            return handler
+        return register
+
+    def run(self) -> None:
+        """Works until SIGTERM, Ctrl-C or stop(). Raises MeshError if the mesh refuses the worker."""
+        if threading.current_thread() is threading.main_thread():
+            signal.signal(signal.SIGTERM, signal.default_int_handler)
+        with self, contextlib.suppress(KeyboardInterrupt):
+            self._stopping.wait()
+
+    def start(self) -> Worker:
+        """Works in the background until stop(), like `with worker:`."""
+        if not self._handlers or self._slots or self._stopping.is_set():
+            raise ValueError("start a worker once, after handle() has given it a handler")
+        for _ in range(self._concurrency):
+            self._add_slot()
+        threading.Thread(target=self._keep_leases, name="mesh-leases", daemon=True).start()
+        return self
+
+    def stop(self) -> None:
+        """Claims nothing more, and waits for the running handlers and their reports."""
+        self._stopping.set()
+        end = time.monotonic() + self._grace
+        for thread in self._slots - {threading.current_thread()}:
+            while thread.is_alive() and time.monotonic() < end:
+                for sock in list(self._polls):
+                    # A half-closed claim ends at once, and an answer on its way still arrives.
+                    with contextlib.suppress(OSError):
+                        socket.socket.shutdown(sock, socket.SHUT_WR)
+                thread.join(0.05)
+        self._stopped.set()
+        for thread, run in list(self._runs.items()):
+            if thread is not threading.current_thread() and not run.is_lost:
+                _log.warning("task '%s' still runs; others get it when its lease ends", run.id)
+                run.is_lost = True
+        if self._refusal:
+            raise self._refusal
+
+    def __enter__(self) -> Worker:
+        return self.start()
+
+    def __exit__(self, *error: object) -> None:
+        self.stop()
+
+    def _add_slot(self) -> None:
+        thread = threading.Thread(target=self._serve, name="mesh-worker", daemon=True)
+        self._slots.add(thread)
+        thread.start()
+
+    def _may_claim(self) -> bool:
+        return not self._stopping.is_set() and threading.current_thread() in self._slots
+
+    def _next_claim(self, wait: str, *results: Json) -> Json:
+        return {**self._claim, "kinds": list(self._handlers), "wait": wait, "results": results}
+
+    def _serve(self) -> None:
+        _this_thread.kinds = self._handlers
+        claimed: list[Json] = []
+        while claimed or self._may_claim():
+            claimed = self._work_on(claimed[0]) if claimed else self._poll()
+
+    def _poll(self) -> list[Json]:
+        pause = 0.05
+        while self._may_claim():
+            try:
+                claim = self._next_claim("20s")
+                return list(self.client._send("POST", "/v1/work", claim, 25, self._polls))
+            except MeshError as error:
+                if error.status in (400, 401, 403):
+                    self._refusal = error
+                    self._stopping.set()
+                elif pause == 0.4:  # once in an outage, and not for a change of peer
+                    _log.warning("cannot claim tasks, and keeps trying: %s", error)
+            self._stopping.wait(pause)
+            pause = min(2 * pause, 1)
+        return []
+
+    def _work_on(self, claimed: Json) -> list[Json]:
+        """Runs a task and reports its end. Returns the task that the same request has claimed."""
+        run = self._runs[threading.current_thread()] = _Run(self.client, claimed)
+        try:
+            end = _Flow(run).execute(self._handlers[claimed["kind"]])
+            run.has_returned = True
+            return self._report(run, end) if end else []
+        except MeshError as error:
+            level = logging.INFO if error.status == 409 else logging.WARNING
+            _log.log(level, "the run of task '%s' is dropped: %s", run.id, error)
+            return []
+        finally:
+            del self._runs[threading.current_thread()]
+
+    def _report(self, run: _Run, end: Json) -> list[Json]:
+        result = {"token": run.token, **end}
+        try:
+            if self._may_claim():
+                claim = self._next_claim("1s", {"id": run.id, **result})
+                return list(self.client.request("POST", "/v1/work", claim))
+            self.client.request("POST", _path(run.id, "result"), result)
+            return []
+        except MeshError as error:
+            valid = _before_children(end["steps"])
+            if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
+                raise
+            # A child or the result is invalid. The steps that have finished before it are kept.
+            return self._report(run, {"error": str(error), "permanent": True, "steps": valid})
+
+    def _keep_leases(self) -> None:
+        known: dict[threading.Thread, _Run] = {}
+        while not self._stopped.wait(self._lease / 4):
+            for thread, run in known.items():
+                if self._runs.get(thread) is not run:
+                    continue
+                if not run.is_lost:
+                    run.renew()
+                elif not run.has_returned and thread in self._slots:
+                    self._replace(thread, run)
+            known = dict(self._runs)
+
+    def _replace(self, thread: threading.Thread, run: _Run) -> None:
+        """Frees the slot of a handler that hangs. At most `concurrency` threads hang outside slots."""
+        if len(set(self._runs) - self._slots) < self._concurrency and not self._stopping.is_set():
+            frame = sys._current_frames().get(thread.ident or 0)
+            _log.warning("the run of task '%s' is over, but its handler goes on at\n%s", run.id,
+                         "".join(traceback.format_stack(frame, 3)))
+            self._slots.discard(thread)
+            self._add_slot()
+
+
+def _before_children(requests: list[Json]) -> list[Json]:
+    return list(itertools.takewhile(lambda it: "task" not in it, requests))
+
+
+# ---- what a handler uses
+
+
+class Pending(Generic[T]):
+    """The outcome of a step, a child, a timer or a signal, which may not be there yet."""
+
+    def __init__(self, flow: _Flow, entry: str) -> None:
+        self._flow = flow
+        self._name = entry
+
+    def get(self) -> T:
+        """Waits for the outcome, and returns the result or raises the failure."""
+        with self._flow.call():
+            result: T = self._flow.get(self)
+            return result
+
+    def _entry(self) -> str:
+        return self._name
+
+    def _take(self) -> None:
+        """Notes that the handler uses this outcome."""
+
+
+class _Signal(Pending[Any]):
+    """The next signal of a name. It gets its number when the handler takes it."""
+
+    _number = 0
+
+    def _entry(self) -> str:
+        return _signal_entry(self._name, self._number or self._flow.signals_taken[self._name] + 1)
+
+    def _take(self) -> None:
+        if not self._number:
+            self._flow.signals_taken[self._name] += 1
+            self._number = self._flow.signals_taken[self._name]
+
+
+def _signal_entry(name: str, number: int) -> str:
+    return f"signal:{name}" if number == 1 else f"signal:{name}:{number}"
+
+
+class Task:
+    """A task as its handler sees it.
+
+    After a failure or a wait, the handler runs again from its top, perhaps at another worker, and
+    its calls return what they have returned before. So everything with a side effect, a clock or
+    chance belongs in a step. Each step, child and timer needs a name of its own. Only the handler's
+    thread may use these methods, and never inside a step. A wait ends the run with a BaseException,
+    which the handler must let pass. Any step or wait may raise Cancelled.
+    """
+
+    def __init__(self, flow: _Flow) -> None:
+        self._flow = flow
+        claimed = flow.run.claimed
+        cancel = flow.history.entries.get("cancel:")
+        self.id: str = cancel.value.decode() if cancel else claimed["id"]
+        self.kind: str = claimed["kind"]
+        self.attempt: int = claimed["attempt"]
+        self.token: int = claimed["token"]  # the fencing token: a later run has a greater one
+        self.traceparent: str | None = claimed.get("traceparent")
+        self.raw_payload = _bytes_of(claimed, "payload")
+        self.payload: Any = _decode(self.raw_payload)
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the run was cancelled, has timed out or has lost its lease. Long steps may ask."""
+        return self._flow.run.is_lost
+
+    def progress(self, note: str) -> None:
+        """Shows a note with the task. Steps may call this, too."""
+        self._flow.run.renew(note)
+
+    def step(self, name: str, work: Callable[..., T], *args: Any, retries: int = 0,
+             backoff: tuple[Seconds, Seconds] = (0.2, 30)) -> T:
+        """Returns work(*args) as JSON keeps it. A step that has finished does not run again.
+
+        retries: how often the work is repeated after a failure, without using the task's retries
+        backoff: the pause before the first retry, and the longest one; each retry doubles it
+        """
+        return self.start(name, work, *args, retries=retries, backoff=backoff).get()
+
+    def start(self, name: str, work: Callable[..., T], *args: Any, retries: int = 0,
+              backoff: tuple[Seconds, Seconds] = (0.2, 30)) -> Pending[T]:
+        """Starts a step, which runs beside others from the handler's next wait on."""
+        with self._flow.call() as flow:
+            first, longest = map(_seconds, backoff)
+            if not callable(work):
+                raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
+            if not (0 <= retries <= 1000 and 0 <= first <= longest):
+                raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
+                                      f" {backoff}; choose 0 to 1,000, and the shorter pause first")
+            step = _Step(flow, flow.unique("", name), lambda: work(*args), retries, (first, longest))
+            flow.steps.add(step)
+            return step
+
+    def child(self, name: str, kind: str, payload: Any = None, *, detached: bool = False,
+              **fields: Any) -> Pending[Any]:
+        """Starts the task ID:name, which is cancelled with this one unless it is detached.
+
+        The fields are those of POST /v1/tasks. get() raises NotCompleted if there is no result.
+        """
+        with self._flow.call() as flow:
+            entry = flow.unique("child:", name)
+            data = flow.encode(f"the payload of child '{name}'", payload, _encode, _MAX_VALUE_BYTES)
+            flow.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
+            task = {**fields, "kind": kind, **_field("payload", data)}
+            return flow.start_child(entry, task, detached, len(data))
+
+    def sleep(self, span: Seconds) -> None:
+        """Waits without a thread or a slot. Sleeps are known by their order."""
+        with self._flow.call() as flow:
+            flow.get(flow.start_timer(flow.next("sleep:"), span))
+
+    def timer(self, name: str, span: Seconds) -> Pending[None]:
+        """Starts a timer, for example as a time-out in first()."""
+        with self._flow.call() as flow:
+            return flow.start_timer(flow.unique("timer:", name), span)
+
+    def signal(self, name: str, timeout: Seconds | None = None) -> Any:
+        """Waits for the next signal of a name. After a TimeoutError, a late one is left for later."""
+        pending = self.next_signal(name)
+        with self._flow.call() as flow:
+            if timeout is not None:
+                timer = flow.start_timer(flow.next(f"timer:{name}:"), timeout)
+                if flow.first(flow.next(f"first:{name}:"), [pending, timer]) is timer:
+                    raise TimeoutError(f"the signal '{name}' has not come in time")
+            return flow.get(pending)
+
+    def next_signal(self, name: str) -> Pending[Any]:
+        """Returns the next signal of a name. It is taken only by get(), or by coming first."""
+        with self._flow.call() as flow:
+            return _Signal(flow, flow.checked(name))
+
+    def result_of(self, task_id: str) -> Any:
+        """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""
+        with self._flow.call() as flow:
+            entry = "after:" + task_id
+            if entry not in flow.history and "ended:" + entry not in flow.history:
+                raise flow.run.refuse(f"the handler asks for the result of task '{task_id}', which"
+                                      " its task has not waited for; name it in 'after'")
+            flow.history.replay(entry)
+            return flow.get(Pending(flow, entry))
+
+    def all(self, pending: Iterable[Pending[T]]) -> list[T]:
+        """Waits until all have ended. Returns their results, or raises the first failure listed."""
+        listed = list(pending)  # a generator may start the steps only now
+        with self._flow.call(listed) as flow:
+            return flow.get_all(flow.next("all:"), listed)
+
+    def first(self, name: str, pending: Iterable[Pending[Any]]) -> Pending[Any]:
+        """Waits until one of up to 100 has ended in any way, and returns it. The others go on."""
+        listed = list(pending)
+        with self._flow.call(listed) as flow:
+            if not 1 <= len(listed) <= _MAX_AWAITED:
+                raise flow.run.refuse(
+                    f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
+            return flow.first(flow.unique("first:", name), listed)
+
+    @contextlib.contextmanager
+    def uncancellable(self) -> Iterator[None]:
+        """Holds Cancelled back until after the `with` block. Children started in it are detached."""
+        self._flow.shields += 1
+        try:
+            yield
+        finally:
+            self._flow.shields -= 1
+
+    def publish(self, state: Any) -> None:
+        """Sets the "state" that readers of the task see from the next step or wait on."""
+        with self._flow.call() as flow:
+            flow.history.state = flow.encode("the published state", state, _dump, _MAX_STATE_BYTES)
+
+    def version(self, name: str) -> bool:
+        """Returns False for a task that older code has taken beyond this point, and else True."""
+        with self._flow.call() as flow:
+            return flow.version(flow.unique("version:", name))
+
+    def continue_as_new(self, payload: Any = None) -> NoReturn:
+        """Starts the task afresh under its id. The state and the signals not yet taken stay."""
+        with self._flow.call() as flow:
+            data = flow.encode("the new payload", payload, _encode, _MAX_VALUE_BYTES)
+            flow.prepare_continuation()
+            taken = [_signal_entry(*it) for it in flow.signals_taken.items()]
+            raise flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})
+
+
+# ---- one run of a handler
+
+
+class _Run:
+    """A claimed task, and the end that one of its handler's calls has decided. Thread-safe."""
+
+    def __init__(self, client: Client, claimed: Json) -> None:
+        self.client = client
+        self.claimed = claimed
+        self.id: str = claimed["id"]
+        self.token: int = claimed["token"]
+        self.end: Json | None = None
+        self.is_lost = False
+        self.has_returned = False
+
+    def renew(self, note: str | None = None) -> None:
+        try:
+            self.client.request("POST", _path(self.id, "progress"),
+                                {"token": self.token, "progress": note}, timeout=5, patience=0)
+        except MeshError as error:
+            if error.status in (404, 409, 410):
+                self.is_lost = True
+            else:
+                _log.warning("cannot renew the lease of task '%s': %s", self.id, error)
+
+    def check_goes_on(self) -> None:
+        if self.is_lost or self.end:
+            raise _Left()
+
+    def leave(self, end: Json) -> _Left:
+        """Decides the end, whatever the handler catches. Returns what to raise."""
+        self.end = self.end or end
+        return _Left()
+
+    def wrong_version(self, why: str) -> _Left:
+        return self.leave({"error": why, "wrongVersion": True})
+
+    def refuse(self, why: str) -> _Left:
+        """Fails the task for good, because the handler does what cannot work."""
+        if not (self.end and self.end.get("permanent")):
+            self.end = {"error": why, "permanent": True}
+        return _Left()
+
+
+class _Entry(NamedTuple):
+    position: int
+    value: bytes
+
+
+class _History:
+    """A run's copy of its task's history, with the requests that the ledger does not have yet."""
+
+    BATCH_BYTES = 128 * 1024
+    REQUEST_BYTES = 800  # the most that the mesh adds to the size of a request's value
+    BY_HANDLER = re.compile(r"[^:]+$|(failed|unseen|first|version|cancelled|begun|start):")
+    BY_LEDGER_FOR_HANDLER = ("sleep:", "timer:", "retry:", "run:", "child:")
+
+    def __init__(self, run: _Run) -> None:
+        self.run = run
+        self.entries: dict[str, _Entry] = {}
+        self.unreplayed: dict[str, None] = {}  # what this run has yet to come across, oldest first
+        self.positions = itertools.count()
+        self.has_begun = False
+        self.state: bytes | None = None
+        self.unsent: list[Json] = []
+        self._unsent_bytes = 0
+        self._read = 0
+
+    def __contains__(self, name: str) -> bool:
+        return name in self.entries
+
+    def load(self) -> None:
+        self._read_on(self.run.claimed)
+        for name in self.entries:
+            if self.BY_HANDLER.match(name) or name.startswith(self.BY_LEDGER_FOR_HANDLER):
+                self.has_begun = True
+                self.unreplayed[name] = None
+        self.replay("begun:")
+
+    def refresh(self) -> None:
+        """Reads the events that have happened during this run."""
+        self._read_on({"moreSteps": True})
+
+    def _read_on(self, page: Json) -> None:
+        while True:
+            for step in page.get("steps", ()):
+                if step["name"] not in self or step["name"].startswith("ended:"):
+                    self.entries[step["name"]] = _Entry(next(self.positions), _bytes_of(step, "value"))
+                self._read += 1
+            if not page.get("moreSteps"):
+                return
+            page = self._ask("GET", f"?token={self.run.token}&from={self._read}")
+
+    def _ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
+        try:
+            return self.run.client.request(method, _path(self.run.id, "steps") + query, body)
+        except MeshError as error:
+            if error.status in (400, 413):
+                self.unsent, self._unsent_bytes, self.state = _before_children(self.unsent), 0, None
+                raise self.run.refuse(str(error)) from error
+            if error.status != 409:
+                _log.warning("the run of task '%s' is dropped: %s", self.run.id, error)
+            self.run.is_lost = True
+            raise _Left() from error
+
+    def replay(self, name: str) -> None:
+        """Notes that the handler has come across the entries of a step, a timer or a child."""
+        for entry in (name, "start:" + name, "failed:" + name):
+            self.unreplayed.pop(entry, None)
+
+    def store(self, name: str, value: bytes = b"") -> None:
+        self._add(name, value, {"name": name, **_field("value", value)}, len(value))
+
+    def start(self, name: str, request: Json, size: int = 0) -> None:
+        """Starts a timer or a child."""
+        self._add("start:" + name, b"", {"name": name, **request}, size)
+
+    def _add(self, entry: str, value: bytes, request: Json, size: int) -> None:
+        if self._unsent_bytes + size + self.REQUEST_BYTES > self.BATCH_BYTES:
+            self._send()
+        self.entries[entry] = _Entry(next(self.positions), value)
+        self.has_begun = self.has_begun or entry != "state:"
+        self.unsent.append(request)
+        self._unsent_bytes += size + self.REQUEST_BYTES
+
+    def flush(self) -> None:
+        """Returns when the ledger has all requests."""
+        self._add_state()
+        self._send()
+
+    def make_room_for(self, end: Json) -> None:
+        """Sends the requests unless they fit into one report with the end of the run."""
+        self._add_state()
+        if self._unsent_bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
+            self._send()
+
+    def _add_state(self) -> None:
+        """Adds the latest state, but none that a replay has only passed through."""
+        stored = self.entries.get("state:")
+        if self.state and not self.unreplayed and (not stored or stored.value != self.state):
+            self.store("state:", self.state)
+
+    def _send(self) -> None:
+        if self.unsent:
+            self._ask("POST", body={"token": self.run.token, "steps": self.unsent})
+            self.unsent, self._unsent_bytes = [], 0
+
+
+class _Failure(NamedTuple):
+    """A failure that the handler has not acted on, so that a retry of the task may undo it."""
+
+    position: int
+    error: Exception
+    frozen: bytes
+
+
+class _Step(Pending[Any]):
+    def __init__(self, flow: _Flow, name: str, work: Callable[[], Any], retries: int,
+                 backoff: tuple[float, float]) -> None:
+        super().__init__(flow, name)
+        self.name = name
+        self.work = work
+        self.retries = retries
+        self.backoff = backoff
+        self.is_shielded = flow.shields > 0
+        self.is_wanted = True  # false once it has lost in first(), until it is awaited again
+        self.is_seen = False
+        self.retried = 0
+        self.unseen = 0  # the number of its entries "unseen:"
+        self.failure: _Failure | None = None
+
+    def retry_timer(self, later: int = 0) -> str:
+        return f"retry:{self.name}:{self.retried + later}"
+
+    def unseen_entry(self, later: int = 0) -> str:
+        return f"unseen:{self.name}:{self.unseen + later}"
+
+
+class _Steps:
+    """Runs and retries the steps of one run. Other threads only do work; they write no entries."""
+
+    MAX_PARALLEL = 32
+
+    def __init__(self, run: _Run, history: _History) -> None:
+        self.run = run
+        self.history = history
+        self.all: list[_Step] = []
+        self.waiting: dict[_Step, None] = {}  # for a thread, or for the timer of a retry
+        self.running: set[_Step] = set()
+        self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException, bool]] = queue.SimpleQueue()
+
+    def add(self, step: _Step) -> None:
+        history = self.history
+        self.all.append(step)
+        history.replay(step.name)
+        while "start:" + step.retry_timer(1) in history:
+            step.retried += 1
+            history.replay(step.retry_timer())
+        while step.unseen_entry(1) in history:
+            step.unseen += 1
+            history.replay(step.unseen_entry())
+        if unseen := self._unseen_failure(step):
+            step.failure = _Failure(unseen.position, self.thaw(step.name, unseen.value), unseen.value)
+        self.want(step)
+
+    def thaw(self, name: str, frozen: bytes) -> Exception:
+        try:
+            return _thaw(frozen)
+        except Exception:
+            raise self.run.wrong_version(
+                f"an earlier run has got a {json.loads(frozen).get('type')} from '{name}', which this"
+                " code cannot create again; keep that class, import its module at the start, and"
+                " retry this task") from None
+
+    def is_settled(self, step: _Step) -> bool:
+        return step.name in self.history or "failed:" + step.name in self.history
+
+    def _unseen_failure(self, step: _Step) -> _Entry | None:
+        entry = self.history.entries.get(step.unseen_entry())
+        return entry if entry and entry.value and not self.is_settled(step) else None
+
+    def drop_unseen_failures(self) -> None:
+        """Lets the next attempt run each step again whose failure the handler has not acted on."""
+        for step in self.all:
+            if self._unseen_failure(step):
+                step.unseen += 1
+                self.history.store(step.unseen_entry())
+
+    def want(self, step: _Step) -> None:
+        step.is_wanted = True
+        if step not in self.running and not step.failure and not self.is_settled(step):
+            self.waiting[step] = None
+
+    def give_up(self, step: _Step) -> None:
+        """Keeps a step from starting again. If it runs now, it goes on."""
+        step.is_wanted = False
+        self.waiting.pop(step, None)
+
+    def _is_paused(self, step: _Step) -> bool:
+        return step.retried > 0 and step.retry_timer() not in self.history
+
+    def retry_timers(self) -> list[str]:
+        return [it.retry_timer() for it in self.waiting if self._is_paused(it)]
+
+    def start_due(self, may_start: Callable[[_Step], bool], awaited: list[Pending[Any]]) -> None:
+        ready = (it for it in self.waiting if not self._is_paused(it) and may_start(it))
+        due = list(itertools.islice(ready, self.MAX_PARALLEL - len(self.running)))
+        if not due:
+            return
+        if not self.history.has_begun:
+            self.history.store("begun:")  # from now on, a cancel starts a clean-up
+        self.history.flush()
+        self.run.check_goes_on()
+        for step in due:
+            del self.waiting[step]
+            self.running.add(step)
+        if len(self.running) == 1 and awaited == due and not self.retry_timers():
+            self._attempt(due[0], False)
+            return
+        for step in due:
+            try:
+                threading.Thread(target=self._attempt, args=(step, True), daemon=True).start()
+            except RuntimeError as error:  # no failure of the step, so the handler must not catch it
+                raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
+
+    def _attempt(self, step: _Step, is_parallel: bool) -> None:
+        outcome: bytes | BaseException
+        try:
+            outcome = _checked(f"the result of step '{step.name}'", step.work(), _dump, _MAX_VALUE_BYTES)
+        except BaseException as error:
+            outcome = error
+        self._done.put((step, outcome, is_parallel))
+
+    def await_work(self, poll: float | None) -> None:
+        """Records the ends of steps. With `poll`, waits only so long, and reads events first."""
+        if self._done.empty():
+            self.history.flush()
+        try:
+            end = self._done.get(timeout=poll)
+        except queue.Empty:
+            end = None
+        if poll:
+            self.history.refresh()  # events during a step come before that step's end
+        while end:
+            self._record(*end)
+            end = None if self._done.empty() else self._done.get()
+
+    def drain(self) -> None:
+        """Records the ends of all wanted steps that work now, so that a retry finds them."""
+        while any(it.is_wanted for it in self.running):
+            self.await_work(None)
+
+    def _record(self, step: _Step, outcome: bytes | BaseException, is_parallel: bool) -> None:
+        self.running.remove(step)
+        if isinstance(outcome, bytes):
+            self.history.store(step.name, outcome)
+        elif not isinstance(outcome, Exception):
+            raise self.run.leave({"error": _describe(outcome)})
+        elif step.retried < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
+            pause = min(step.backoff[0] * 2 ** min(step.retried, 31), step.backoff[1])
+            note = ascii(f"{step.name}: {_describe(outcome)}")[1:-1][:200]
+            step.retried += 1
+            self.history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
+            if step.is_wanted:
+                self.want(step)
+        else:
+            self._fail(step, outcome, is_parallel)
+
+    def _fail(self, step: _Step, error: Exception, is_parallel: bool) -> None:
+        # The first run gets a copy, too, so that it cannot act on more than later runs see.
+        frozen = _freeze(error)
+        copy = _thaw(frozen).with_traceback(error.__traceback__)
+        if type(copy) is not type(error):
+            _log.warning("the handler gets the %s of step '%s' as %s; define that class at the top of"
+                         " a module", type(error).__name__, step.name, type(copy).__name__)
+        step.failure = _Failure(next(self.history.positions), copy, frozen)
+        if is_parallel:  # the handler may first wait for others, and must not repeat the step
+            step.unseen += 1
+            self.history.store(step.unseen_entry(), frozen)
+
+
+def _checked(what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
+    try:
+        data = encode(value)
+    except (TypeError, ValueError) as error:
+        raise PermanentFailure(f"{what} is not JSON ({error}); use dicts, lists, texts and"
+                               " numbers") from None
+    if len(data) > max_bytes:
+        raise PermanentFailure(f"{what} has {len(data)} bytes, more than {max_bytes}; store it"
+                               " elsewhere and pass its name")
+    return data
+
+
+class _Flow:
+    """The law of a history: a handler sees what it has seen before, and does something new only when
+    it has come across everything that it has done before.
+
+    begin_new() is the border between the replay and new work. _await_any() runs steps until an
+    outcome is there, or ends the run for a wait. A `call` names a call in the same way in every run.
+    """
+
+    def __init__(self, run: _Run) -> None:
+        self.run = run
+        self.history = _History(run)
+        self.steps = _Steps(run, self.history)
+        self.signals_taken: Counter[str] = Counter()
+        self.shields = 0
+        self._thread = threading.current_thread()
+        self._is_in_call = False
+        self._has_seen_cancel = False
+        self._names: set[str] = set()
+        self._counts: Counter[str] = Counter()
+        self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
+        self._stored: dict[str, Exception] = {}  # the failures that every later run gets, too
+
+    # -- the end of the run
+
+    def execute(self, handler: Handler) -> Json | None:
+        """Calls the handler, and returns the report of its end; None if the run is lost."""
+        with contextlib.suppress(_Left):
+            self.history.load()
+            end = self._call_handler(handler)
+            self.run.check_goes_on()
+            self.steps.drain()
+            if "error" in end and "wrongVersion" not in end:
+                self.steps.drop_unseen_failures()
+            self.run.leave(end)
+        with contextlib.suppress(_Left):
+            if self.run.end and not self.run.is_lost:
+                self.history.make_room_for(self.run.end)
+        return None if self.run.is_lost else {**(self.run.end or {}), "steps": self.history.unsent}
+
+    def _call_handler(self, handler: Handler) -> Json:
+        try:
+            try:
+                result = _checked("the result", handler(Task(self)), _encode, _MAX_VALUE_BYTES)
+            except Exception as error:
+                is_cancel = any(isinstance(it, Cancelled) for it in _with_causes(error))
+                if not is_cancel or "cancel:" not in self.history:
+                    raise
+                result = b""
+            with self.call():
+                self._await_started()
+                self._check_replayed("has ended")
+            return _field("result", result)
+        except BaseException as error:
+            self.run.check_goes_on()
+            return self._failed(error)
+
+    def _failed(self, error: BaseException) -> Json:
+        _log.warning("task '%s' has failed", self.run.id, exc_info=error)
+        if isinstance(error, WrongVersion):
+            return {"error": _text_of(error), "wrongVersion": True}
+        if isinstance(error, PermanentFailure):
+            return {"error": _text_of(error), "permanent": True}
+        comes_again = any(it is stored for it in _with_causes(error) for stored in self._stored.values())
+        return {"error": _describe(error), "permanent": comes_again}
+
+    def prepare_continuation(self) -> None:
+        """Returns when the task may start afresh. A cancelled task may not."""
+        self._replay_cancel("continueAsNew:")
+        self._await_started()
+        self.begin_new("continueAsNew:")
+        if "cancel:" in self.history:
+            raise self._cancel()
+
+    def _await_started(self) -> None:
+        for step in self.steps.all:
+            if step.is_wanted and not step.is_seen:
+                self.get(step)
+
+    # -- the calls of the handler
+
+    @contextlib.contextmanager
+    def call(self, pending: Iterable[Pending[Any]] = ()) -> Iterator[_Flow]:
+        if self._is_in_call or threading.current_thread() is not self._thread:
+            raise self.run.refuse("the handler uses its steps on another thread, or inside a step; use"
+                                  " one step after the other, or let start() run them in parallel")
+        self.run.check_goes_on()
+        if not all(isinstance(it, Pending) and it._flow is self for it in pending):
+            raise self.run.refuse("the handler waits for something that is no Pending of this run;"
+                                  " use start(), child(), timer() or next_signal() in each run")
+        self._is_in_call = True
+        try:
+            yield self
+        finally:
+            self._is_in_call = False
+
+    def checked(self, name: str) -> str:
+        if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9._-]{1,100}", name):
+            raise self.run.refuse(f"the name {name!r:.120} is not 1 to 100 letters, digits, '.', '_'"
+                                  " or '-'; choose another")
+        return name
+
+    def unique(self, prefix: str, name: str) -> str:
+        entry = prefix + self.checked(name)
+        if entry in self._names:
+            raise self.run.refuse(
+                f"the handler uses the step '{entry}' twice; give each step a name of its own")
+        self._names.add(entry)
+        return entry
+
+    def next(self, prefix: str) -> str:
+        self._counts[prefix] += 1
+        return f"{prefix}{self._counts[prefix]}"
+
+    def encode(self, what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
+        try:
+            return _checked(what, value, encode, max_bytes)
+        except PermanentFailure as error:
+            raise self.run.refuse(str(error)) from None
+
+    def start_timer(self, entry: str, span: Seconds) -> Pending[None]:
+        if self._is_new(entry):
+            self.history.start(entry, {"timerMillis": _millis(span)})
+        return Pending(self, entry)
+
+    def start_child(self, entry: str, task: Json, is_detached: bool, size: int) -> Pending[Any]:
+        kind = task["kind"]
+        if self._is_new(entry):
+            request = {"task": task, "check": kind, "detached": is_detached or self.shields > 0}
+            self.history.start(entry, request, size)
+        else:
+            child, check, _ = self.history.entries["start:" + entry].value.decode().split(" ")
+            if check != kind:
+                raise self.run.wrong_version(
+                    f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
+                    f" has started task '{child}' there, with the kind '{check}'; {_OLD_WAY}")
+        return Pending(self, entry)
+
+    def _is_new(self, entry: str) -> bool:
+        """Returns whether no earlier run has started a timer or a child, so that this run must."""
+        self._replay_cancel("start:" + entry)
+        self.history.replay(entry)
+        if "start:" + entry in self.history or entry in self.history:
+            return False
+        self.begin_new("start:" + entry)
+        return True
+
+    def version(self, mark: str) -> bool:
+        self._replay_cancel(mark)
+        self.history.replay(mark)
+        if mark not in self.history and not self.history.unreplayed:
+            self.begin_new(mark)
+            self.history.store(mark)
+        return mark in self.history
+
+    # -- the border between the replay and new work
+
+    def begin_new(self, call: str) -> None:
+        self._check_replayed(f"asks for '{call.removeprefix('start:')}'")
+        if self._is_cancel_due():
+            self.history.store("cancelled:", call.encode())
+            raise self._cancel()
+
+    def _check_replayed(self, what: str) -> None:
+        """Stops the run unless it has met the whole history. Then stores the caught failures."""
+        if left_out := next(iter(self.history.unreplayed), "").removeprefix("start:"):
+            raise self.run.wrong_version(
+                f"the handler {what}, but has left out '{left_out}' of an earlier run; {_OLD_WAY}")
+        for name, failure in self._caught.items():
+            self.history.store("failed:" + name, failure.frozen)
+            self._stored[name] = failure.error
+        self._caught.clear()
+
+    def _is_cancel_pending(self) -> bool:
+        return not self._has_seen_cancel and "cancel:" in self.history
+
+    def _is_cancel_due(self) -> bool:
+        return self.shields == 0 and self._is_cancel_pending()
+
+    def _replay_cancel(self, call: str) -> None:
+        """Raises the cancel if an earlier run has got it from this call."""
+        seen = self.history.entries.get("cancelled:")
+        if seen and seen.value == call.encode() and self._is_cancel_due():
+            self.history.replay("cancelled:")
+            raise self._cancel()
+
+    def _cancel(self) -> Cancelled:
+        """Ends the steps that were started before the cancel, and returns the exception."""
+        self._has_seen_cancel = True
+        cancelled = Cancelled("the task was cancelled, or has expired")
+        for step in self.steps.all:
+            if not (step.is_shielded or step in self.steps.running or self.steps.is_settled(step)):
+                self.steps.give_up(step)
+                step.failure = _Failure(next(self.history.positions), cancelled, b"")
+        return cancelled
+
+    # -- waiting
+
+    def _position(self, pending: Pending[Any]) -> int | None:
+        """Returns the position of an outcome in the history; None if there is none yet."""
+        entries, name = self.history.entries, pending._entry()
+        if "failed:" + name in entries:
+            return entries["failed:" + name].position
+        found: _Entry | _Failure | None = entries.get(name)
+        if not self._is_cancel_due():
+            found = found or self._new_failure(pending)
+        elif found and not isinstance(pending, _Step) and found.position > entries["cancel:"].position:
+            found = None  # the cancel came first, and has caused the ends of the children
+        return found.position if found else None
+
+    def _new_failure(self, pending: Pending[Any]) -> _Failure | None:
+        if isinstance(pending, _Step):
+            return pending.failure
+        ended = self.history.entries.get("ended:" + pending._entry())
+        if not ended or not ended.value:
+            return None
+        frozen = _freeze(NotCompleted(ended.value.decode(errors="replace")))
+        return _Failure(ended.position, _thaw(frozen), frozen)
+
+    def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
+        self._replay_cancel(call)
+        poll = 0.02
+        while True:
+            ended = [(at, i) for i, it in enumerate(awaited) if (at := self._position(it)) is not None]
+            if ended:
+                return awaited[min(ended)[1]]
+            self.begin_new(call)
+            self._advance(awaited, poll)
+            self.run.check_goes_on()
+            poll = min(2 * poll, 0.5)
+
+    def _advance(self, awaited: list[Pending[Any]], poll: float) -> None:
+        steps = [it for it in awaited if isinstance(it, _Step)]
+        events = [it._entry() for it in awaited if not isinstance(it, _Step)]
+        for step in steps:
+            self.steps.want(step)
+        self.steps.start_due(
+            lambda it: not self._is_cancel_pending() or it.is_shielded or it in steps, awaited)
+        retries = self.steps.retry_timers()
+        if not self.steps.running:
+            entries = dict.fromkeys(events + [it.retry_timer() for it in steps] + retries)
+            raise self.run.leave({"waitFor": list(entries)[:_MAX_AWAITED]})
+        self.steps.await_work(poll if events or retries else None)
+
+    # -- outcomes
+
+    def _failure_of(self, pending: Pending[Any]) -> Exception | None:
+        """Returns the failure of an outcome, and notes that the handler sees it."""
+        name = pending._entry()
+        if isinstance(pending, _Step):
+            pending.is_seen = True
+        if stored := self.history.entries.get("failed:" + name):
+            if name not in self._stored:
+                self._stored[name] = self.steps.thaw(name, stored.value)
+            return self._stored[name]
+        failure = None if name in self.history else self._new_failure(pending)
+        if failure and not isinstance(failure.error, Cancelled):
+            failure = self._caught.setdefault(name, failure)
+        return failure.error if failure else None
+
+    def _result_of(self, pending: Pending[Any]) -> Any:
+        if (error := self._failure_of(pending)) is not None:
+            raise error
+        return _decode(self.history.entries[pending._entry()].value)
+
+    def get(self, pending: Pending[Any]) -> Any:
+        self._await_any(pending._entry(), [pending])
+        pending._take()
+        return self._result_of(pending)
+
+    def get_all(self, call: str, awaited: list[Pending[Any]]) -> list[Any]:
+        for pending in awaited:
+            pending._take()
+            if isinstance(pending, _Step):
+                self.steps.want(pending)
+        for pending in reversed(awaited):  # the last most likely ends last, which saves wake-ups
+            self._await_any(call, [pending])
+        for pending in awaited:
+            self._failure_of(pending)
+        return [self._result_of(it) for it in awaited]
+
+    def first(self, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
+        self.history.replay(entry)
+        if entry not in self.history:
+            self._replay_cancel(entry)
+            self.begin_new(entry)
+            self.history.store(entry, self._await_any(entry, awaited)._entry().encode())
+        stored = self.history.entries[entry].value.decode()
+        winner = next((it for it in awaited if it._entry() == stored), None)
+        if winner is None:
+            raise self.run.wrong_version(f"in an earlier run, '{stored}' came first at '{entry}',"
+                                         f" where the handler no longer waits for it; {_OLD_WAY}")
+        winner._take()
+        for step in awaited:
+            if isinstance(step, _Step):
+                (self.steps.want if step is winner else self.steps.give_up)(step)
+        return winner

@@ -1,0 +1,390 @@
+"""Tests mesh.py against a running peer: MESH_URL=http://127.0.0.1:7070 python3 test_mesh.py"""
+
+import logging
+import os
+import socket
+import subprocess
+import sys
+import threading
+import time
+import unittest
+import uuid
+from collections import Counter
+from decimal import Decimal
+from pathlib import Path
+
+import mesh
+
+HERE = Path(__file__).parent
+PATIENCE = 60
+URL = os.environ["MESH_URL"]
+client = mesh.Client(URL)
+logging.getLogger("mesh").setLevel(logging.ERROR)
+
+
+class Declined(Exception):
+    def __init__(self, code, *, amount):
+        super().__init__(f"declined with {code}")
+        self.code = code
+        self.amount = amount
+
+
+def fail(error):
+    raise error
+
+
+def until(condition):
+    end = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < end, "the condition has not come true"
+        time.sleep(0.02)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.kind = f"python-{uuid.uuid4().hex[:12]}"
+        self.calls = Counter()
+
+    def start(self, handler, own_client=client, **options):
+        worker = mesh.Worker(own_client, **{"concurrency": 2, "name": uuid.uuid4().hex, **options})
+        worker.handle(self.kind)(handler)
+        self.addCleanup(worker.start().stop)
+        return worker
+
+    def submit(self, payload=None, **fields):
+        return client.submit(self.kind, payload, backoff={"first": "1ms", "longest": "1ms"}, **fields)
+
+    def outcome(self, handler, payload=None, **fields):
+        self.start(handler)
+        return client.result(self.submit(payload, **fields), PATIENCE)
+
+    def count(self, name, result=None):
+        self.calls[name] += 1
+        return result
+
+    def fail_once(self, name):
+        self.count(name)
+        return fail(OSError("not yet")) if self.calls[name] == 1 else name
+
+    def await_wait(self, task_id):
+        until(lambda: (it := client.get(task_id))["status"] == "queued" and it["attempt"] > 0)
+
+    def assert_fails(self, reason, task_id):
+        with self.assertRaisesRegex(mesh.NotCompleted, reason):
+            client.result(task_id, PATIENCE)
+
+
+class Steps(Case):
+    def test_values_keep_their_types(self):
+        self.start(lambda task: task.payload)
+        for value in [None, "7", 7, "", "größe", {"a": [1.5, True]}, b"\xff\x00"]:
+            self.assertEqual(value, client.result(self.submit(value), PATIENCE))
+
+    def test_a_finished_step_does_not_run_again_and_looks_the_same_in_every_run(self):
+        def handler(task):
+            self.count(repr(task.step("a", self.count, "a", (1, 2))))
+            task.sleep(0.01)
+            return task.step("b", self.fail_once, "b")
+
+        self.assertEqual("b", self.outcome(handler, retries=1))
+        self.assertEqual({"a": 1, "b": 2, "[1, 2]": 3}, self.calls)
+
+    def test_a_step_has_retries_of_its_own(self):
+        def handler(task):
+            task.step("flaky", self.fail_once, "flaky", retries=1, backoff=(0, 0))
+            task.step("down", lambda: fail(self.count("down", OSError("🔌"))), retries=2, backoff=(0, 0))
+
+        self.start(handler)
+        self.assert_fails("OSError: 🔌", self.submit(retries=0))
+        self.assertEqual({"flaky": 2, "down": 3}, self.calls)
+
+    def test_a_permanent_failure_is_not_retried(self):
+        self.start(lambda it: it.step("a", lambda: fail(self.count("a", mesh.PermanentFailure("no"))), retries=3))
+        self.assert_fails("failed: no$", self.submit(retries=3))
+        self.assertEqual({"a": 1}, self.calls)
+
+    def test_every_run_catches_the_same_failure(self):
+        def handler(task):
+            try:
+                task.step("charge", lambda: fail(self.count("charge", Declined(51, amount=Decimal("1.50")))))
+            except Declined as error:
+                self.count((str(error), error.code, error.amount))
+            try:
+                task.step("read", open, "/no/such/file")
+            except FileNotFoundError as error:
+                self.count((error.errno, error.filename))
+            task.sleep(0.01)
+
+        self.outcome(handler)
+        self.assertEqual({"charge": 1, ("declined with 51", 51, "1.50"): 2, (2, "/no/such/file"): 2}, self.calls)
+
+    def test_a_compensation_is_retried_and_then_the_caught_failure_ends_the_task(self):
+        def handler(task):
+            try:
+                task.step("charge", lambda: fail(self.count("charge", KeyError("card"))))
+            except KeyError:
+                task.step("release", self.fail_once, "release")
+                raise
+
+        self.start(handler)
+        order = self.submit(retries=9)
+        self.assert_fails("KeyError: 'card'", order)
+        self.assertEqual({"charge": 1, "release": 2}, self.calls)
+        self.assertEqual(2, client.get(order)["attempt"])
+
+    def test_a_history_may_be_larger_than_a_page(self):
+        def handler(task):
+            parts = [task.step(f"s{i}", self.count, "part", "ü" * 100_000) for i in range(3)]
+            task.sleep(0)
+            return len("".join(parts))
+
+        self.assertEqual(300_000, self.outcome(handler))
+        self.assertEqual({"part": 3}, self.calls)
+
+    def test_what_cannot_work_fails_at_once(self):
+        def on_own_thread(task):
+            thread = threading.Thread(target=lambda: self.assertRaises(BaseException, task.sleep, 1))
+            thread.start()
+            thread.join()
+
+        wrong = {
+            "twice": lambda task: [task.step("a", int), task.step("a", int)],
+            "inside a step": lambda task: task.step("a", task.step, "b", int),
+            "another thread": on_own_thread,
+            "not 1 to 100 letters": lambda task: task.step("a:b", int),
+            "is not JSON": lambda task: task.step("a", object),
+            "more than 262144": lambda task: task.step("a", lambda: "a" * 300_000),
+            "name it in 'after'": lambda task: task.result_of("unknown"),
+            "no field 'retrys'": lambda task: task.child("a", "echo", retrys=1).get(),
+            "no field 'prio'": lambda task: [task.child("a", "echo", prio=1), task.step("b", int)],
+            "may need its slot": lambda task: client.result(task.id),
+        }
+        self.start(lambda task: wrong[task.payload](task))
+        for reason in wrong:
+            refused = self.submit(reason, retries=5)
+            self.assert_fails(reason, refused)
+            self.assertEqual(1, client.get(refused)["attempt"])
+
+
+class Waits(Case):
+    def test_steps_and_children_run_in_parallel(self):
+        barrier = threading.Barrier(3, timeout=PATIENCE)
+
+        def handler(task):
+            children = [task.child(f"c{i}", "echo", i) for i in range(200)]
+            steps = task.all(task.start(f"s{i}", barrier.wait) for i in range(3))
+            return [sorted(steps), sum(task.all(children))]
+
+        self.assertEqual([[0, 1, 2], 19_900], self.outcome(handler))
+
+    def test_a_parallel_failure_outlasts_a_wait_but_not_the_attempt(self):
+        def handler(task):
+            return task.all([task.start("a", self.fail_once, "a"), task.timer("t", 0.2)])
+
+        self.start(handler)
+        order = self.submit(retries=0)
+        self.assert_fails("not yet", order)
+        self.assertEqual({"a": 1}, self.calls)
+        client.retry(order)
+        self.assertEqual(["a", None], client.result(order, PATIENCE))
+
+    def test_the_first_stays_the_first(self):
+        release = threading.Event()
+        self.addCleanup(release.set)
+
+        def handler(task):
+            slow, timer = task.start("slow", release.wait, PATIENCE), task.timer("late", 0.05)
+            is_late = task.first("race", [slow, timer]) is timer
+            release.set()
+            slow.get()
+            task.sleep(0)
+            return is_late
+
+        self.assertTrue(self.outcome(handler))
+
+    def test_a_failed_child_is_caught_in_every_run(self):
+        def handler(task):
+            if task.payload == "child":
+                raise self.count("child", mesh.PermanentFailure("sold out"))
+            try:
+                return task.child("stock", self.kind, "child").get()
+            except mesh.NotCompleted as error:
+                task.sleep(0.01)
+                return str(error)
+
+        self.assertIn("sold out", self.outcome(handler))
+        self.assertEqual({"child": 1}, self.calls)
+
+    def test_signals_time_out_and_queue(self):
+        def handler(task):
+            try:
+                return task.signal("item", timeout=0.01)
+            except TimeoutError:
+                task.publish({"waiting": True})
+                return [task.signal("item"), task.signal("item", timeout=PATIENCE)]
+
+        self.start(handler)
+        cart = self.submit()
+        until(lambda: client.get(cart).get("state") == {"waiting": True})
+        for item in ["a", "a", "b"]:
+            client.signal(cart, "item", item, id=item)
+        self.assertEqual(["a", "b"], client.result(cart, PATIENCE))
+
+    def test_continues_as_new_with_the_signals_that_are_left(self):
+        def handler(task):
+            total = task.payload + task.signal("add")
+            return total if total > 5 else task.continue_as_new(total)
+
+        counter = self.submit(0)
+        for number in [1, 2, 3]:
+            client.signal(counter, "add", number, id=str(number))
+        self.start(handler)
+        self.assertEqual(6, client.result(counter, PATIENCE))
+
+    def test_gets_the_results_of_predecessors(self):
+        done, dropped = client.submit("echo", [1]), client.submit(self.kind + "-nobody")
+        client.cancel(dropped)
+
+        def handler(task):
+            self.assertRaises(mesh.NotCompleted, task.result_of, dropped)
+            return task.result_of(done)
+
+        self.assertEqual([1], self.outcome(handler, afterAny=[done, dropped]))
+
+    def test_a_cancel_reaches_the_handler_and_its_attached_children(self):
+        def handler(task):
+            task.step("reserve", self.count, "reserve")
+            task.child("kept", self.kind + "-nobody", detached=True)
+            try:
+                task.child("dropped", self.kind + "-nobody").get()
+            finally:
+                task.sleep(0.01)
+                task.step("release", self.count, task.id)
+
+        self.start(handler)
+        order = self.submit()
+        self.await_wait(order)
+        client.cancel(order)
+        client.result(order + ":cleanup", PATIENCE)
+        self.assertEqual({"reserve": 1, order: 1}, self.calls)
+        self.assert_fails("cancelled", order + ":dropped")
+        self.assertEqual("queued", client.get(order + ":kept")["status"])
+
+    def test_a_cancel_waits_for_an_uncancellable_block(self):
+        def handler(task):
+            with task.uncancellable():
+                task.step("first", self.count, "first")
+                task.sleep(0.3)
+                task.step("second", self.count, "second")
+            task.signal("never")
+
+        self.start(handler)
+        order = self.submit()
+        self.await_wait(order)
+        client.cancel(order)
+        client.result(order + ":cleanup", PATIENCE)
+        self.assertEqual({"first": 1, "second": 1}, self.calls)
+
+
+class Versions(Case):
+    def old(self, task):
+        task.step("pay", self.count, "pay")
+        return task.signal("go")
+
+    def asleep_under_old_code(self):
+        worker = self.start(self.old)
+        order = self.submit(retries=0)
+        self.await_wait(order)
+        worker.stop()
+        client.signal(order, "go", "shipped")
+        return order
+
+    def test_changed_code_leaves_the_task_to_code_that_fits(self):
+        order = self.asleep_under_old_code()
+        self.start(lambda task: [task.step("check", self.count, "check"), self.old(task)])
+        until(lambda: "asks for 'check', but has left out 'pay'" in str(client.get(order)))
+        self.start(self.old)
+        self.assertEqual("shipped", client.result(order, PATIENCE))
+        self.assertEqual({"pay": 1}, self.calls)
+
+    def test_version_tells_old_tasks_from_new_ones(self):
+        order = self.asleep_under_old_code()
+        self.start(lambda task: "new" if task.version("check") else self.old(task))
+        self.assertEqual("shipped", client.result(order, PATIENCE))
+        self.assertEqual("new", client.result(self.submit(), PATIENCE))
+
+
+class Workers(Case):
+    def python(self, *arguments):
+        process = subprocess.Popen([sys.executable, "-B", *arguments], stdout=subprocess.PIPE, text=True,
+                                   env={**os.environ, "PYTHONPATH": str(HERE)})
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def test_the_example_ships_one_order_and_undoes_the_other(self):
+        example = self.python(str(HERE.parent / "examples" / "order.py"), URL)
+        self.assertEqual(
+            ["reserving the book", "shipping the book", "paid 1200 cents", "reserving the piano",
+             "releasing the piano and refunding any payment", "not shipped: 900000 cents are too much"],
+            example.communicate(timeout=PATIENCE)[0].splitlines())
+
+    def in_second_step(self, seconds):
+        process = self.python("-c", f"""if True:
+            import mesh, time
+            worker = mesh.Worker(lease=2, concurrency=2)
+            slow = lambda: print("slow", flush=True) or time.sleep({seconds})
+            worker.handle("{self.kind}")(lambda it: [it.step("a", str, "first"), it.step("b", slow)])
+            worker.run()""")
+        order = self.submit(retries=0)
+        self.assertEqual("slow\n", process.stdout.readline())
+        return process, order
+
+    def test_another_worker_goes_on_after_a_kill(self):
+        process, order = self.in_second_step(PATIENCE)
+        process.kill()
+        self.start(lambda it: [it.step("a", str, "again"), it.step("b", str, "second")])
+        self.assertEqual(["first", "second"], client.result(order, PATIENCE))
+
+    def test_keeps_its_lease_and_finishes_its_task_after_sigterm(self):
+        process, order = self.in_second_step(3)
+        process.terminate()
+        self.assertEqual(0, process.wait(15))  # sooner than its idle claim would end
+        self.assertEqual(("completed", 1), (client.get(order)["status"], client.get(order)["attempt"]))
+
+    def test_a_handler_that_hangs_gives_up_its_slot(self):
+        release = threading.Event()
+        self.start(lambda task: release.wait(PATIENCE) if task.attempt == 1 else "second", concurrency=1, lease=1)
+        self.addCleanup(release.set)
+        self.assertEqual("second", client.result(self.submit(timeout="500ms", retries=9), PATIENCE / 2))
+
+    def test_moves_on_to_the_next_address_and_repeats_requests_whose_answers_are_lost(self):
+        test = self
+
+        class Lossy(mesh.Client):
+            def _exchange(self, index, method, target, *rest):
+                answer = super()._exchange(index, method, target, *rest)
+                if target.endswith("/steps") and test.count("stores", True) and test.calls["stores"] % 2:
+                    raise ConnectionResetError()
+                return answer
+
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            lossy = Lossy([f"http://127.0.0.1:{closed.getsockname()[1]}", URL + "/"])
+            self.addCleanup(lossy.close)
+            worker = self.start(lambda task: [task.step(it, self.count, it, it) for it in "ab"], lossy)
+            self.assertEqual(["a", "b"], lossy.result(self.submit(), PATIENCE))
+            worker.stop()
+        self.assertEqual({"a": 1, "b": 1, "stores": 4}, self.calls)
+
+    def test_a_worker_that_the_mesh_refuses_ends_with_the_reason(self):
+        worker = mesh.Worker(client, name="no name", concurrency=1)
+        worker.handle(self.kind)(print)
+        self.assertRaisesRegex(mesh.MeshError, "no name", worker.run)
+
+    def test_a_wait_for_a_result_ends_in_time(self):
+        self.assertRaisesRegex(TimeoutError, "still queued", client.result, self.submit(), 0.01)
+
+
+if __name__ == "__main__":
+    unittest.main()
