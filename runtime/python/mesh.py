@@ -273,13 +273,18 @@ class Client:
         self.request("POST", _path(task_id, "retry"))
 
     def request(self, method: str, path: str, body: Json | bytes | None = None, *,
-                timeout: float = 15, patience: float | None = None) -> Any:
-        """Calls a route that may safely be repeated, and returns its JSON. Raises MeshError."""
+                timeout: float = 15, patience: float | None = None,
+                waiting: set[socket.socket] | None = None) -> Any:
+        """Calls a route that may safely be repeated, and returns its JSON. Raises MeshError.
+
+        timeout: the seconds for one try
+        waiting: has the request's socket until the answer has come
+        """
         end = time.monotonic() + (self._patience if patience is None else patience)
         spare_tries, pause = len(self._peers), 0.05
         while True:
             try:
-                return self._send(method, path, body, timeout, set())
+                return self._send(method, path, body, timeout, set() if waiting is None else waiting)
             except MeshError as error:
                 if not error.is_passing or (spare_tries <= 0 and time.monotonic() >= end):
                     raise
@@ -290,7 +295,7 @@ class Client:
 
     def _send(self, method: str, path: str, body: Json | bytes | None, timeout: float,
               waiting: set[socket.socket]) -> Any:
-        """Tries a request once. Its socket is in `waiting` until the answer has come."""
+        """Tries a request once."""
         index = self._current
         peer = self._peers[index]
         data = json.dumps(body).encode() if isinstance(body, dict) else body
@@ -484,7 +489,7 @@ class Worker:
         try:
             if self._may_claim():
                 claim = self._next_claim("1s", {"id": run.id, **result})
-                return list(self.client.request("POST", "/v1/work", claim))
+                return list(self.client.request("POST", "/v1/work", claim, waiting=self._polls))
             self.client.request("POST", _path(run.id, "result"), result)
             return []
         except MeshError as error:
