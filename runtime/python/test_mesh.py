@@ -352,6 +352,14 @@ class Workers(Case):
         self.assertEqual(0, process.wait(15))  # sooner than its idle claim would end
         self.assertEqual(("completed", 1), (client.get(order)["status"], client.get(order)["attempt"]))
 
+    def test_steps_alone_keep_a_lease(self):
+        order = self.submit()
+        claim = {"worker": "raw", "kinds": [self.kind], "lease": "1500ms", "wait": "10s"}
+        token = client.request("POST", "/v1/work", claim)[0]["token"]
+        store = {"token": token, "steps": [{"name": "a"}]}
+        end = time.monotonic() + 3
+        until(lambda: client.request("POST", f"/v1/tasks/{order}/steps", store) == {} and time.monotonic() > end)
+
     def test_a_handler_that_hangs_gives_up_its_slot(self):
         release = threading.Event()
         self.start(lambda task: release.wait(PATIENCE) if task.attempt == 1 else "second", concurrency=1, lease=1)
