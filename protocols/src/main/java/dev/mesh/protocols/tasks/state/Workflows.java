@@ -203,12 +203,9 @@ final class Workflows {
   }
 
   /** Returns the children of a task that may not have completed. */
-  private static List<Started.Child> childrenOf(TaskRow task) {
+  private List<Started.Child> childrenOf(TaskRow task) {
     Steps steps = task.record().steps();
     List<Started.Child> children = new ArrayList<>();
-    if (task.record().award().isPresent()) { // only in data format 4 does a handler wait like this
-      task.waits().tasks().forEach(id -> children.add(new Started.Child(id, "", false)));
-    }
     for (Step step : steps.finished()) {
       if (step.name().startsWith(StepNames.EARLIER)) {
         children.add(
@@ -217,7 +214,17 @@ final class Workflows {
         children.add(Started.Child.of(step));
       }
     }
+    // Another task may have got the id of a child that the ledger has forgotten.
+    children.removeIf(it -> !isChildOf(task, it.id()));
+    if (task.record().award().isPresent()) { // only in data format 4 does a handler wait like this
+      task.waits().tasks().forEach(id -> children.add(new Started.Child(id, "", false)));
+    }
     return children;
+  }
+
+  private boolean isChildOf(TaskRow parent, String id) {
+    Optional<Owner> owner = state.findBrief(id).flatMap(it -> it.ties().owner());
+    return owner.filter(it -> it.parent().equals(parent.id())).isPresent();
   }
 
   /** Hands the child of a stopped task over to an heir. The leader cancels it as a chore. */

@@ -291,7 +291,28 @@ class WorkflowsTest {
     assertEquals(0, desk.state.kinds().openTasks());
   }
 
+  @Test
+  void aCancelSparesATaskThatHasTakenTheIdOfAForgottenChild() {
+    await(start("t"), "signal:go", child("child:pay", "other", false));
+    cancel("t:pay");
+    for (int minute = 0; minute < 5; minute++) {
+      desk.pass(60_000);
+    }
+    desk.submit("t:pay", spec().kind("other").build(), "unrelated");
+    cancel("t");
+    assertTrue(desk.view("t:pay").record().isOpen());
+  }
+
   // ---- other workers, and attempts
+
+  @Test
+  void aWaitEndsTheSearchForAWorkerWithOtherCode() {
+    AwardedTask run = start("t");
+    desk.offer(B, 10);
+    desk.end(A, run, Outcome.WRONG_VERSION, "old code");
+    desk.end(B, desk.award(B), Outcome.SUSPENDED, Wait.forSignal("go").toBytes());
+    assertEquals(List.of(), desk.state.find("t").orElseThrow().waits().unfit().workers());
+  }
 
   @Test
   void aTaskThatOnePeerCannotRunGoesToAnotherAndFailsWhenAllHaveTriedTwice() {
