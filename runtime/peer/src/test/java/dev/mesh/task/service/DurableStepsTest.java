@@ -259,10 +259,11 @@ class DurableStepsTest {
           return bytes("attempt " + task.attempt());
         });
     Duration timeout = Duration.ofMillis(300);
-    Duration pause = Duration.ofSeconds(1);
+    Duration pause = Duration.ofSeconds(2);
     assertEquals(
         "attempt 2", result(Task.of("slow").retries(1).timeout(timeout).backoff(pause, pause)));
-    assertTrue(starts.get(1) - starts.get(0) >= pause.toNanos());
+    // The ledger shortens each pause at random, by up to half.
+    assertTrue(starts.get(1) - starts.get(0) >= pause.toNanos() / 2);
   }
 
   // ---- slots
