@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -41,17 +42,27 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
         && !requirement.avoided().contains(bidder.peer().value());
   }
 
-  /** Returns the reason why no bidder can run a task, as a text for users. */
-  public static String whyNone(Collection<? extends Bidder> bidders, Requirement requirement) {
-    List<String> draining =
+  /** Names the bidders that could run a task, when none of them offers a slot. */
+  public static Optional<String> whyNoSlots(
+      Collection<? extends Bidder> bidders, Requirement requirement) {
+    List<String> able =
         bidders.stream()
             .filter(it -> isEligible(it, requirement))
             .map(it -> it.peer().value())
             .sorted()
             .toList();
-    if (!draining.isEmpty()) {
-      return "every peer that can run it is draining, or its handlers hang or wait: %s; 'mesh status' tells which, and 'mesh drain PEER --undo' ends a drain"
-          .formatted(String.join(", ", draining));
+    return able.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "every peer that can run it is draining, or its handlers hang or wait: %s; 'mesh status' tells which, and 'mesh drain PEER --undo' ends a drain"
+                .formatted(String.join(", ", able)));
+  }
+
+  /** Returns the reason why no bidder can run a task, as a text for users. */
+  public static String whyNone(Collection<? extends Bidder> bidders, Requirement requirement) {
+    Optional<String> noSlots = whyNoSlots(bidders, requirement);
+    if (noSlots.isPresent()) {
+      return noSlots.get();
     }
     Comparator<CapabilityMatch> byFit =
         Comparator.<CapabilityMatch>comparingInt(it -> -it.missing().size())

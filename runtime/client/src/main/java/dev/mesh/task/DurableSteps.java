@@ -109,7 +109,7 @@ public interface DurableSteps {
 
   /**
    * Starts a step, which runs beside the others from the handler's next wait on. The task does not
-   * end before the step has, unless the step has lost in {@link #first}.
+   * complete before the step has ended, unless the step has lost in {@link #first}.
    */
   default <T> Pending<T> start(Step<T> step) {
     throw unsupported();

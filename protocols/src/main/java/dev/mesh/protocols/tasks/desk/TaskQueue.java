@@ -210,6 +210,7 @@ final class TaskQueue {
   /** Returns the reason why a task waits, as a text for users. */
   String why(TaskRow task) {
     return Obstacles.of(task, state, desk.stamp())
+        .map(it -> it + waiting.whyNoSlots(task.requirement()).map("; "::concat).orElse(""))
         .orElseGet(() -> waiting.why(task.id(), task.requirement()));
   }
 }

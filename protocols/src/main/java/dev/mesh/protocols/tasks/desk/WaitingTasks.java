@@ -133,6 +133,13 @@ final class WaitingTasks {
     };
   }
 
+  /** Returns the reason why peers that can run a task offer no slots, if none of them does. */
+  Optional<String> whyNoSlots(Bytes requirement) {
+    Market market = market(requirement);
+    boolean hasNone = market.candidates().isEmpty() && !isPaused.test(market.requirement().kind());
+    return hasNone ? Candidate.whyNoSlots(workers, market.requirement()) : Optional.empty();
+  }
+
   /** Returns the reason why a due task has no worker, as a text for users. */
   String why(String id, Bytes requirement) {
     Market market = market(requirement);

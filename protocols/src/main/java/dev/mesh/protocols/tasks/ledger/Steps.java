@@ -113,6 +113,11 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
       return new Wait(step, Long.MAX_VALUE, Optional.of(id));
     }
 
+    /** Returns whether this is a wait for a child or a sleep that has no start in the history. */
+    public boolean isOfFormat4() {
+      return task.isPresent() || (millis != Long.MAX_VALUE && step.startsWith(StepNames.SLEEP));
+    }
+
     public List<String> entries() {
       return List.of(step.split(" "));
     }
@@ -268,7 +273,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     }
     // A sleep of data format 4 has no timer: its wait has the time.
     Wait wait = awaits.get();
-    boolean hasSlept = wait.millis() != Long.MAX_VALUE && wait.step().startsWith(StepNames.SLEEP);
+    boolean hasSlept = wait.isOfFormat4() && wait.task().isEmpty();
     return of((hasSlept ? due.with(new Step(wait.step(), now.wall(), Bytes.EMPTY)) : due).finished);
   }
 

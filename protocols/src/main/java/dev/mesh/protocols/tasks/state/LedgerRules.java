@@ -127,8 +127,7 @@ final class LedgerRules implements Changes {
     } else if (entry.isStamped && !state.limits.mayAward(task)) {
       return Verdict.TOO_MANY;
     }
-    TaskRow woken = entry.isStamped ? task.with(task.record().steps().woken(entry.stamp)) : task;
-    state.replace(task, awarded(woken, winner));
+    state.replace(task, awarded(entry.isStamped ? state.workflows.woken(task) : task, winner));
     if (winner.isOutside()) {
       started(id, state.token, entry.wall()); // a claimed task starts at once
     }

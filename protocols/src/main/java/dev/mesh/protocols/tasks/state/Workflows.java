@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -143,6 +144,39 @@ final class Workflows {
     return parent.with(adopt(parent.id(), steps, steps.awaits().get().step(), start));
   }
 
+  /** Returns a waiting task with the history for its next run. */
+  TaskRow woken(TaskRow task) {
+    Steps steps = task.record().steps();
+    boolean isOld = steps.awaits().filter(Wait::isOfFormat4).isPresent();
+    return task.with((isOld ? withCaughtChildren(task.id(), steps) : steps).woken(entry.stamp));
+  }
+
+  /** A handler of data format 4 has looked at a failed child in each run, and stored nothing. */
+  private Steps withCaughtChildren(String parent, Steps old) {
+    Steps steps = old;
+    for (int number = 1;
+        number <= old.finished().size() + 1 || state.isKnown(parent + ":" + number);
+        number++) {
+      String name = StepNames.RUN + number;
+      Optional<TaskRecord> child =
+          old.has(name) || old.has(StepNames.START + name)
+              ? Optional.empty()
+              : state.findRecord(parent + ":" + number);
+      if (child
+          .flatMap(TaskRecord::end)
+          .filter(it -> it.status() != Status.COMPLETED)
+          .isPresent()) {
+        steps =
+            adopt(
+                parent,
+                steps,
+                name,
+                new Started.Child(child.get().id(), child.get().content().readKind(), false));
+      }
+    }
+    return steps;
+  }
+
   private Steps adopt(String parent, Steps steps, String name, Started.Child child) {
     TaskRecord task = state.findRecord(child.id()).orElseThrow();
     state
@@ -270,7 +304,12 @@ final class Workflows {
             TaskContent.of(
                 content.readSpec().forCleanup(), content.payload(), content.readTrace()));
     Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
-    state.accept(task.with(Steps.of(stopped.steps().finished()).plus(cancel)));
+    // The handler has not seen the event that it waits for, so the cancel comes before that event.
+    List<Step> history = new ArrayList<>(stopped.steps().finished());
+    List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
+    history.add(
+        (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
+    state.accept(task.with(Steps.of(history)));
     return id;
   }
 

@@ -130,6 +130,18 @@ class WorkflowsTest {
   }
 
   @Test
+  void anOldHandlerThatSleepsAfterAFailedChildSeesThatFailureAgain() {
+    AwardedTask parent = start("p");
+    desk.submit("p:1");
+    desk.end(A, desk.award(A), Outcome.PERMANENT_FAILURE, "declined");
+    desk.end(A, parent, Outcome.SUSPENDED, Wait.forTime("sleep:1", 100).toBytes());
+
+    desk.pass(100);
+
+    assertEquals(List.of("begun:", "start:run:1", "ended:run:1", "sleep:1"), names(desk.award(A)));
+  }
+
+  @Test
   void aTaskGetsTheResultsOfItsPredecessors() {
     desk.end(A, start("early"), Outcome.SUCCESS, "one");
     AwardedTask late = start("late");
@@ -239,6 +251,18 @@ class WorkflowsTest {
     assertEquals(Phase.CANCELLED, desk.view("p:a").phase());
     assertEquals(Phase.QUEUED, desk.view("p:b").phase());
     assertTrue(desk.view("p:cleanup").record().steps().hasOutcome("child:a"));
+  }
+
+  @Test
+  void aCancelComesBeforeASignalThatTheHandlerHasNotSeen() {
+    await(start("t"), "signal:add", CHARGE);
+    desk.offer(A, 0);
+    queue("t", "s1", "apple");
+    cancel("t");
+
+    desk.offer(A, 1);
+
+    assertEquals(List.of("charge", "sent:add:s1", "cancel:", "signal:add"), names(desk.award(A)));
   }
 
   @Test
