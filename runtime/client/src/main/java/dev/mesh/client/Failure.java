@@ -25,9 +25,6 @@ record Failure(
   /** The JDK's message for a connection that the server closed. */
   private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
 
-  /** The codes with which a peer says that it lacks the thing that a route names. */
-  private static final Set<String> MISSING = Set.of("not-found", "no-session", "unknown");
-
   private static final Set<Integer> RETRIED_STATUS = Set.of(429, 503);
 
   private Failure(URI peer, Reason reason, String why, String remedy, boolean isTemporary) {
@@ -41,7 +38,9 @@ record Failure(
     int status = response.statusCode();
     String code = problem.path("error").asText();
     String message = problem.path("message").asText();
-    boolean isMissing = MISSING.contains(code) && !message.startsWith("there is no route ");
+    // Only a 404 in the form of the mesh, from a route that exists, says that a thing is missing.
+    boolean isMissing =
+        !code.isEmpty() && !message.isEmpty() && !message.startsWith("there is no route ");
     if (message.isEmpty()) {
       message = "'%s' answered with status %d; is it a peer?".formatted(response.uri(), status);
     } else if (status == 404 && !isMissing) {

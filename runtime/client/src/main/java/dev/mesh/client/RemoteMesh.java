@@ -199,9 +199,10 @@ public record RemoteMesh(MeshClient client) {
     try {
       return Optional.of(client.read(path(namespace, key)).body());
     } catch (ClientException e) {
-      // After a wrong path in the address, the mesh may miss another thing than this key.
+      // After a wrong path in the address, the mesh may miss another key than this one.
       String noSuchKey = "key '%s' is not in namespace '%s'".formatted(key, namespace);
-      if (e.reason() != Reason.NOT_FOUND || !e.getMessage().equals(noSuchKey)) {
+      boolean isOtherKey = e.getMessage().startsWith("key '") && !e.getMessage().equals(noSuchKey);
+      if (e.reason() != Reason.NOT_FOUND || isOtherKey) {
         throw e;
       }
       return Optional.empty();
