@@ -38,8 +38,12 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <argLine>-Xmx1g -XX:+UseSerialGC ${mesh.test.jit}</argLine>
-          <!-- Pekko's multi-node testkit has another version than the peers in this JVM. -->
-          <systemPropertyVariables><pekko.fail-mixed-versions>off</pekko.fail-mixed-versions></systemPropertyVariables>
+          <systemPropertyVariables>
+            <!-- Pekko's multi-node testkit has another version than the peers in this JVM. -->
+            <pekko.fail-mixed-versions>off</pekko.fail-mixed-versions>
+            <!-- JUnit adds a thread for each one that blocks. Too many meshes at once starve each other's heartbeats. -->
+            <junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor>1.5</junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
  * afterwards.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("long")
 class PbftIT {
   static final String GROUP = "mesh/pbft-decisions";
 
@@ -87,7 +88,6 @@ class PbftIT {
         .collect(Collectors.toSet());
   }
 
-  @Tag("long")
   @MeshTest(peers = 4, pbft = true)
   void goesOnWhileThePrimaryIsKilledFrozenOrCutOff() {
     decideAt(0);
@@ -105,7 +105,6 @@ class PbftIT {
     checkEverywhere();
   }
 
-  @Tag("long")
   @MeshTest(peers = 4, pbft = true)
   void losesNothingWhenTwoOrAllAreKilledOrADiskIsLost() {
     IntStream.range(0, 140).forEach(any -> decideAt(2)); // passes a checkpoint

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Eight processes compete for one lock and write to one {@link FencedFile}, while peers are killed,
  * frozen and cut off.
  */
+@Tag("long")
 class LocksIT {
   private static final int CLIENTS = 8;
 
@@ -56,7 +57,6 @@ class LocksIT {
     disturb(mesh, 60);
   }
 
-  @Tag("long")
   @MeshTest
   void onlyTheScriptThatHoldsTheLockWrites(MeshCluster mesh) throws IOException {
     List<String> command =
