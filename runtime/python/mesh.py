@@ -560,6 +560,7 @@ class _Signal(Pending[Any]):
         if not self._number:
             self._flow.signals_taken[self._name] += 1
             self._number = self._flow.signals_taken[self._name]
+            self._flow.mark_taken(self._entry())
 
 
 def _signal_entry(name: str, number: int) -> str:
@@ -765,7 +766,7 @@ class _History:
 
     BATCH_BYTES = 128 * 1024
     REQUEST_BYTES = 800  # the most that the mesh adds to the size of a request's value
-    BY_HANDLER = re.compile(r"[^:]+$|(failed|unseen|first|version|cancelled|begun|start):")
+    BY_HANDLER = re.compile(r"[^:]+$|(failed|unseen|taken|first|version|cancelled|begun|start):")
     BY_LEDGER_FOR_HANDLER = ("sleep:", "timer:", "retry:", "run:", "child:")
 
     def __init__(self, run: _Run) -> None:
@@ -979,7 +980,12 @@ class _Steps:
     def _attempt(self, step: _Step, is_parallel: bool) -> None:
         outcome: bytes | BaseException
         try:
-            outcome = _checked(f"the result of step '{step.name}'", step.work(), _dump, _MAX_VALUE_BYTES)
+            result = step.work()
+            try:
+                what = f"step '{step.name}' has run, but its result"
+                outcome = _checked(what, result, _dump, _MAX_VALUE_BYTES)
+            except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
+                outcome = self.run.refuse(str(error))
         except BaseException as error:
             outcome = error
         self._done.put((step, outcome, is_parallel))
@@ -1064,6 +1070,7 @@ class _Flow:
         self._names: set[str] = set()
         self._counts: Counter[str] = Counter()
         self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
+        self._marks: list[str] = []  # of taken signals; the same
         self._stored: dict[str, Exception] = {}  # the failures that every later run gets, too
 
     # -- the end of the run
@@ -1207,7 +1214,7 @@ class _Flow:
             raise self._cancel()
 
     def _check_replayed(self, what: str) -> None:
-        """Stops the run unless it has met the whole history. Then stores the caught failures."""
+        """Stops the run unless it has met the whole history. Then stores what it has seen."""
         if left_out := next(iter(self.history.unreplayed), "").removeprefix("start:"):
             raise self.run.wrong_version(
                 f"the handler {what}, but has left out '{left_out}' of an earlier run; {_OLD_WAY}")
@@ -1215,6 +1222,17 @@ class _Flow:
             self.history.store("failed:" + name, failure.frozen)
             self._stored[name] = failure.error
         self._caught.clear()
+        while self._marks:
+            self.history.store(self._marks.pop(0))
+
+    def mark_taken(self, signal: str) -> None:
+        """Notes that the handler has got a signal. The history gets the mark when it goes on."""
+        mark = "taken:" + signal
+        self.history.replay(mark)
+        if mark not in self.history:
+            if self.history.unreplayed:
+                self._check_replayed(f"asks for '{signal}'")
+            self._marks.append(mark)
 
     def _is_cancel_pending(self) -> bool:
         return not self._has_seen_cancel and "cancel:" in self.history

@@ -75,6 +75,17 @@ class Case(unittest.TestCase):
 
 
 class Steps(Case):
+    def test_a_result_that_cannot_be_stored_is_no_failure_to_compensate(self):
+        def handler(task):
+            try:
+                task.step("charge", object)
+            except Exception:
+                task.step("release", self.count, "release")
+
+        self.start(handler)
+        self.assert_fails("step 'charge' has run, but its result is not JSON", self.submit())
+        self.assertEqual({}, self.calls)
+
     def test_values_keep_their_types(self):
         self.start(lambda task: task.payload)
         for value in [None, "7", 7, "", "größe", {"a": [1.5, True]}, b"\xff\x00"]:
@@ -306,6 +317,17 @@ class Versions(Case):
         self.start(self.old)
         self.assertEqual("shipped", client.result(order, PATIENCE))
         self.assertEqual({"pay": 1}, self.calls)
+
+    def test_code_that_no_longer_takes_a_signal_does_not_fit(self):
+        worker = self.start(lambda task: [task.signal("limit"), self.old(task)])
+        order = self.submit()
+        client.signal(order, "limit", 1)
+        until(lambda: "signal 'go'" in client.get(order).get("why", ""))
+        worker.stop()
+        client.signal(order, "go", "shipped")
+        self.start(self.old)
+        until(lambda: "has left out 'taken:signal:limit'" in str(client.get(order)))
+        client.cancel(order)
 
     def test_version_tells_old_tasks_from_new_ones(self):
         order = self.asleep_under_old_code()

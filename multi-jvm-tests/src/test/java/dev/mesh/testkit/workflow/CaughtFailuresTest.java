@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,25 @@ class CaughtFailuresTest extends KitFixture {
       super("declined", cause);
       this.details = details;
     }
+  }
+
+  private record Limit(String name, Optional<Integer> cents) {}
+
+  @Test
+  void aResultThatCannotBeStoredStopsTheTaskAndIsNoFailureToCompensate() {
+    for (Object result : List.of(new Object(), new byte[300_000])) {
+      deploy(
+          steps -> {
+            try {
+              return steps.step("charge", Object.class, () -> result);
+            } catch (Exception e) {
+              return effect(steps, "release");
+            }
+          });
+      assertContains(
+          "step 'charge' has run, but", error(kit.submit(ORDER.id("t" + result.hashCode()))));
+    }
+    assertEffects();
   }
 
   @Test
@@ -59,6 +79,8 @@ class CaughtFailuresTest extends KitFixture {
             new BigDecimal("9.90"),
             TaskStatus.FAILED,
             Instant.EPOCH,
+            new Limit("daily", Optional.of(500)),
+            Optional.empty(),
             Map.of("card", "expired"),
             Set.of("limit"),
             new HashMap<>(Map.of("left", List.of(1, 2))),

@@ -106,4 +106,29 @@ class ChangedCodeTest extends KitFixture {
     kit.handle("order", Integer.class, in -> CompletableFuture.completedStage(in.payload()));
     assertContains("Integer", error(kit.submit(ORDER.payload("{}"))));
   }
+
+  @Test
+  void aRemovedOrAddedSignalBeforeAFinishedStepStopsTheTask() {
+    for (int reads : List.of(0, 2)) {
+      deployReading(1);
+      String id = kit.submit(ORDER.id("t" + reads));
+      kit.queueSignal(id, "limit", "a", new byte[0]);
+      kit.queueSignal(id, "limit", "b", new byte[0]);
+      kit.runUntilIdle();
+      deployReading(reads);
+      kit.signal(id, "go", new byte[0]);
+      assertContains("has left out", error(id));
+    }
+  }
+
+  private void deployReading(int signals) {
+    deploy(
+        steps -> {
+          for (int i = 0; i < signals; i++) {
+            steps.signal("limit");
+          }
+          effect(steps, "pay");
+          return text(steps.signal("go"));
+        });
+  }
 }

@@ -451,6 +451,13 @@ public record Task(
     return TaskChecks.checkName("step or signal", name);
   }
 
+  /**
+   * Returns {@code id} if it is valid for a queued signal, or throws {@link InvalidTaskException}.
+   */
+  public static String checkSignalId(String id) {
+    return TaskChecks.checkName("the signal id", id);
+  }
+
   /** Returns {@code name} if it is valid for a schedule, or throws {@link InvalidTaskException}. */
   public static String checkSchedule(String name) {
     return TaskChecks.checkName("schedule", name);

@@ -164,6 +164,13 @@ public final class DeferredTasks implements Tasks {
   }
 
   @Override
+  public CompletionStage<TaskView> queueSignal(
+      String id, String name, String signalId, byte[] value) {
+    byte[] copy = value.clone();
+    return whenReady(tasks -> tasks.queueSignal(id, name, signalId, copy));
+  }
+
+  @Override
   public CompletionStage<List<TaskView>> list(Query query) {
     return whenReady(tasks -> tasks.list(query));
   }

@@ -15,11 +15,13 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,5 +81,15 @@ class DeferredTasksTest {
     assertEquals(Code.TOO_MUCH, failure(tasks.paused()).code());
     app.close();
     assertEquals(Code.UNAVAILABLE, failure(first).code());
+  }
+
+  @Test
+  void leavesNoMethodToTheDefaultsThatOnlyRefuse() {
+    List<String> inherited =
+        Stream.of(DeferredTasks.class.getMethods())
+            .filter(it -> it.getDeclaringClass() == Tasks.class)
+            .map(Method::getName)
+            .toList();
+    assertEquals(List.of(), inherited);
   }
 }

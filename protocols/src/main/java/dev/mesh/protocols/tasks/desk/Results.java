@@ -94,10 +94,14 @@ final class Results {
   void write(Result result, AfterCommit then) {
     TaskRow task =
         state.find(result.id()).filter(it -> it.record().accepts(result.token())).orElse(null);
-    if (task == null && result.commands().stream().allMatch(Results::isState)) {
+    boolean usesSteps =
+        result.outcome() == Outcome.SUSPENDED
+            || result.outcome() == Outcome.CONTINUED
+            || !result.commands().stream().allMatch(Results::isState);
+    if (task == null && !usesSteps) {
       then.run(Verdict.STALE);
     } else if (task == null) {
-      record(result, List.of(), then); // the task may have been cancelled in its first step
+      record(result, List.of(), then); // a clean-up may depend on this late report
     } else if (result.commands().isEmpty()) {
       conclude(task, result, then);
     } else {

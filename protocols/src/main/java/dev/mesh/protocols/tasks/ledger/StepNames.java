@@ -13,6 +13,7 @@ import java.util.List;
  *   <tr><td>failed:X</td><td>handler</td><td>the failure of X that the handler has acted on</td></tr>
  *   <tr><td>unseen:NAME:N</td><td>handler</td><td>a failure of a parallel step, or none when an
  *       attempt has failed since; the highest N counts</td></tr>
+ *   <tr><td>taken:X</td><td>handler</td><td>none; the handler has acted on the signal X</td></tr>
  *   <tr><td>first:NAME</td><td>handler</td><td>the name of the entry that came first</td></tr>
  *   <tr><td>version:NAME</td><td>handler</td><td>none</td></tr>
  *   <tr><td>cancelled:</td><td>handler</td><td>the call at which the handler saw the cancel</td></tr>
@@ -32,6 +33,7 @@ import java.util.List;
 public final class StepNames {
   public static final String FAILED = "failed:";
   public static final String UNSEEN = "unseen:";
+  public static final String TAKEN = "taken:";
   public static final String FIRST = "first:";
   public static final String VERSION = "version:";
   public static final String CANCELLED = "cancelled:";
@@ -55,9 +57,9 @@ public final class StepNames {
   public static final String OMITTED = "omitted:";
 
   private static final List<String> STORED_BY_HANDLER =
-      List.of(FAILED, UNSEEN, FIRST, VERSION, CANCELLED, STATE, BEGUN);
+      List.of(FAILED, UNSEEN, TAKEN, FIRST, VERSION, CANCELLED, STATE, BEGUN);
   private static final List<String> HIDDEN =
-      List.of(START + SLEEP, START + TIMER, START + RUN, AFTER, UNSEEN, BEGUN, EARLIER);
+      List.of(START + SLEEP, START + TIMER, START + RUN, AFTER, UNSEEN, TAKEN, BEGUN, EARLIER);
 
   /** Who writes an entry. Each author has room of its own in a history. */
   public enum Author {

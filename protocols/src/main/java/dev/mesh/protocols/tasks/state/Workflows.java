@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Tries;
 import dev.mesh.protocols.tasks.state.TaskRow.Owner;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +30,11 @@ import java.util.function.UnaryOperator;
  */
 final class Workflows {
   private static final String CLEANUP_SUFFIX = ":cleanup";
+
+  /**
+   * How long a clean-up waits for the stopped run, so that it does not overtake that run's step.
+   */
+  private static final long STOP_MILLIS = 30_000;
 
   /** The longest id of a child. An id that the ledger derives from it stays below 250. */
   private static final int MAX_ID = 220;
@@ -309,25 +315,36 @@ final class Workflows {
     List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
     history.add(
         (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
-    state.accept(task.with(Steps.of(history)));
+    long notBefore = stopped.isHeld() ? entry.steady() + STOP_MILLIS : 0;
+    state.accept(startingAt(task.with(Steps.of(history)), notBefore));
     return id;
   }
 
+  private static TaskRow startingAt(TaskRow cleanup, long notBefore) {
+    Tries tries = new Tries(0, 0, notBefore, List.of());
+    return cleanup.with(cleanup.record().waiting(TaskRecord.Award.State.RETURNED, tries));
+  }
+
   /**
-   * Cleans up after a task that was stopped in its first step. The ledger learns of that step only
-   * from the late report of the run, which saves every other workflow one commit. After a time-out,
-   * the task is still open, and gets the mark for a later cancel.
+   * Takes the report of a run that is over. A clean-up that has waited for it may begin.
+   *
+   * <p>Also cleans up after a task that was stopped in its first step. The ledger learns of that
+   * step only from the late report of the run, which saves every other workflow one commit. After a
+   * time-out, the task is still open, and gets the mark for a later cancel.
    */
   void reportedLate(String id, long token) {
     state
         .find(id)
         .filter(it -> it.record().isOpen() && hasToken(it.record(), token))
         .ifPresent(it -> state.replace(it, begun(it)));
-    state
-        .ended
-        .find(id)
+    Optional<TaskRecord> ended = state.ended.find(id).filter(it -> hasToken(it, token));
+    ended
+        .flatMap(it -> it.steps().find(StepNames.CLEANUP))
+        .flatMap(it -> state.find(it.result().asUtf8()))
+        .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
+        .ifPresent(it -> state.replace(it, startingAt(it, 0)));
+    ended
         .filter(it -> isStop(it.end().orElseThrow()) && it.content().hasPayload())
-        .filter(it -> hasToken(it, token))
         // With the results of predecessors in its history, a handler reports before its first step.
         .filter(it -> it.content().readSpec().after().isEmpty())
         .filter(it -> !it.steps().has(StepNames.CLEANUP) && !it.steps().has(StepNames.CANCEL))

@@ -278,6 +278,23 @@ class WorkflowsTest {
   }
 
   @Test
+  void aCleanupWaitsUntilTheStoppedRunHasReportedItsEndOrHalfAMinuteHasPassed() {
+    AwardedTask reports = start("reports");
+    for (AwardedTask run : List.of(reports, start("silent"))) {
+      desk.end(A, run, Outcome.STEP, Bytes.EMPTY, CHARGE);
+      cancel(run.id());
+      assertEquals(List.of(), desk.orders.get(A.peer()).awards());
+    }
+
+    desk.end(A, reports, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
+    assertEquals(Phase.QUEUED, desk.view("silent:cleanup").phase());
+    assertEquals(Phase.AWARDED, desk.view("reports:cleanup").phase());
+    desk.pass(30_000);
+
+    assertEquals(Phase.AWARDED, desk.view("silent:cleanup").phase());
+  }
+
+  @Test
   void aTaskWithoutStepsAndACleanupGetNoCleanup() {
     start("plain");
     cancel("plain");

@@ -11,9 +11,13 @@ import java.io.ObjectStreamClass;
 import java.io.OutputStream;
 import java.io.Serializable;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Copies an exception with its class, its causes and its fields, so that a later run takes the same
@@ -62,7 +66,8 @@ final class ExceptionCopies {
         || isJdkNumber
         || Throwable.class.isAssignableFrom(type)
         || Enum.class.isAssignableFrom(type)
-        || (type.isRecord() && Serializable.class.isAssignableFrom(type))
+        || type.isRecord()
+        || type == Optional.class
         || VALUES.stream().anyMatch(type.getName()::startsWith);
   }
 
@@ -101,6 +106,41 @@ final class ExceptionCopies {
     }
   }
 
+  /** Stands for an {@link Optional}, which is not serializable. */
+  private record OptionalCopy(Object value) implements Serializable {}
+
+  /** Stands for a record that is not serializable. */
+  private record RecordCopy(String type, List<Object> components) implements Serializable {
+    static Optional<RecordCopy> of(Record value) {
+      List<Object> components = new ArrayList<>();
+      try {
+        for (RecordComponent it : value.getClass().getRecordComponents()) {
+          Method accessor = it.getAccessor();
+          accessor.trySetAccessible();
+          components.add(accessor.invoke(value));
+        }
+      } catch (ReflectiveOperationException closedModule) {
+        return Optional.empty();
+      }
+      return Optional.of(new RecordCopy(value.getClass().getName(), components));
+    }
+
+    Record create(ClassLoader loader) throws IOException {
+      try {
+        Class<? extends Record> kind = Class.forName(type, false, loader).asSubclass(Record.class);
+        Constructor<? extends Record> canonical =
+            kind.getDeclaredConstructor(
+                Stream.of(kind.getRecordComponents())
+                    .map(RecordComponent::getType)
+                    .toArray(Class<?>[]::new));
+        canonical.trySetAccessible();
+        return canonical.newInstance(components.toArray());
+      } catch (ReflectiveOperationException | ClassCastException e) {
+        throw new IOException("cannot create a " + type, e);
+      }
+    }
+  }
+
   private static final class Writer extends ObjectOutputStream {
     Writer(OutputStream out) throws IOException {
       super(out);
@@ -111,6 +151,11 @@ final class ExceptionCopies {
     protected Object replaceObject(Object value) {
       if (value instanceof StackTraceElement[]) {
         return new StackTraceElement[0];
+      }
+      if (value instanceof Optional<?> it) {
+        return new OptionalCopy(it.orElse(null));
+      } else if (value instanceof Record it && !(value instanceof Serializable)) {
+        return RecordCopy.of(it).orElse(null);
       }
       return isAllowed(value.getClass()) ? value : null;
     }
@@ -123,6 +168,15 @@ final class ExceptionCopies {
       super(in);
       this.loader = loader;
       setObjectInputFilter(Reader::check);
+      enableResolveObject(true);
+    }
+
+    @Override
+    protected Object resolveObject(Object value) throws IOException {
+      if (value instanceof OptionalCopy it) {
+        return Optional.ofNullable(it.value());
+      }
+      return value instanceof RecordCopy it ? it.create(loader) : value;
     }
 
     private static ObjectInputFilter.Status check(ObjectInputFilter.FilterInfo next) {

@@ -10,8 +10,10 @@ import dev.mesh.task.replay.RunHistory.Entry;
 import dev.mesh.task.steps.Cancelled;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -42,6 +44,9 @@ final class Flow {
   private final StepRunner steps;
   private final RunEnd end;
   private final StoredFailures failures;
+
+  /** The marks of the signals that the handler has got and not yet acted on. */
+  private final Set<String> takenSignals = new LinkedHashSet<>();
 
   private boolean hasSeenCancel;
 
@@ -81,7 +86,7 @@ final class Flow {
     }
   }
 
-  /** Stops the run unless it has met the whole history. Then stores the caught failures. */
+  /** Stops the run unless it has met the whole history. Then stores what it has seen. */
   private void checkReplayed(Supplier<String> what) throws InterruptedException {
     if (!history.isReplayed()) {
       throw end.wrongVersion(
@@ -89,6 +94,24 @@ final class Flow {
               .formatted(what.get(), RunTexts.plain(history.firstUnreplayed())));
     }
     failures.storeSeen(history);
+    for (String mark : takenSignals) {
+      history.store(mark, Bytes.EMPTY);
+    }
+    takenSignals.clear();
+  }
+
+  /** Gives a signal its number. The history gets a mark of it when the handler goes on. */
+  private void take(Awaitable.Signal signal) throws InterruptedException {
+    signal.take();
+    String mark = StepNames.TAKEN + signal.entry();
+    history.replay(mark);
+    if (!history.has(mark) && !takenSignals.contains(mark)) {
+      // A history of data format 4 has no marks, and only the first signal of each name.
+      if (!signal.isFirst() && !history.isReplayed()) {
+        checkReplayed(() -> "asks for '%s'".formatted(signal.entry()));
+      }
+      takenSignals.add(mark);
+    }
   }
 
   // ---- cancels
@@ -286,7 +309,7 @@ final class Flow {
   Bytes get(Awaitable awaitable) throws Exception {
     awaitAny(awaitable.entry(), List.of(awaitable));
     if (awaitable instanceof Awaitable.Signal signal) {
-      signal.take();
+      take(signal);
     }
     return resultOf(awaitable);
   }
@@ -308,7 +331,7 @@ final class Flow {
   List<Bytes> getAll(String call, List<Awaitable> awaitables) throws Exception {
     for (Awaitable awaitable : awaitables) {
       if (awaitable instanceof Awaitable.Signal signal) {
-        signal.take();
+        take(signal);
       } else if (awaitable instanceof StepWork step) {
         steps.want(step);
       }
@@ -346,7 +369,7 @@ final class Flow {
       if (i != first && awaitables.get(i) instanceof StepWork loser) {
         steps.giveUp(loser);
       } else if (i == first && awaitables.get(i) instanceof Awaitable.Signal signal) {
-        signal.take();
+        take(signal);
       } else if (awaitables.get(i) instanceof StepWork winner) {
         steps.want(winner);
       }

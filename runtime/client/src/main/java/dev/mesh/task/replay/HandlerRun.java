@@ -137,7 +137,7 @@ public final class HandlerRun extends StepCalls implements TaskContext {
     Bytes output = end.decision().map(RunEnd.Decision::output).orElse(ownOutput);
     Thread.interrupted(); // an interrupt that the handler has left must not cut the report short
     if (end.isStopped() || outcome == Outcome.STEP) {
-      return stoppedReport();
+      return lastReport();
     } else if (!caller.compareAndSet(null, Thread.currentThread())) {
       return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(OVERLAP), List.of());
     }
@@ -151,11 +151,22 @@ public final class HandlerRun extends StepCalls implements TaskContext {
       List<StepRequest> requests = history.takeUnsent(output.length());
       boolean isUnknown = requests.isEmpty() && flow.hasUnknownStep();
       return end.isStopped()
-          ? stoppedReport()
+          ? lastReport()
           : new RunOutput(outcome, output, isUnknown ? BEGUN : requests);
     } catch (InterruptedException | CancellationException over) {
-      return stoppedReport();
+      return lastReport();
+    } catch (PermanentFailure refusal) {
+      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(refusal.getMessage()), List.of());
     }
+  }
+
+  /**
+   * Tells the ledger that no step of a stopped run works any more, so that a clean-up may begin.
+   */
+  private RunOutput lastReport() {
+    return history.isBegunStored() && !steps.hasThreads()
+        ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
+        : stoppedReport();
   }
 
   /** Returns the report of a run that was stopped. Any thread may call this at any time. */

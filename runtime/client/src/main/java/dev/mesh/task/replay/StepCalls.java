@@ -131,10 +131,18 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public <T> Pending<T> start(Step<T> step) {
-    Callable<byte[]> work = () -> JsonValues.write(step.work().call()).toArray();
+    Callable<byte[]> work = () -> jsonOf(step.work().call());
     Backoff backoff = new Backoff(step.firstPause(), step.longestPause());
     StepWork added = quietCall(() -> add(step.name(), work, step.retries(), backoff));
     return typed(added, step.type());
+  }
+
+  private static byte[] jsonOf(Object result) {
+    try {
+      return JsonValues.write(result).toArray();
+    } catch (IllegalArgumentException e) {
+      throw new StepRunner.UnusableResult("the mesh " + e.getMessage());
+    }
   }
 
   private StepWork add(String name, Callable<byte[]> body, int retries, Backoff backoff) {

@@ -33,6 +33,15 @@ final class StepRunner {
   private record Done(
       StepWork step, boolean isParallel, Optional<Bytes> result, Optional<Throwable> failure) {}
 
+  /** Says why the result of a step cannot be stored. */
+  static final class UnusableResult extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    UnusableResult(String why) {
+      super(why);
+    }
+  }
+
   private final RunHistory history;
   private final RunHost host;
   private final StoredFailures failures;
@@ -176,11 +185,12 @@ final class StepRunner {
     try {
       byte[] result = host.inStep(step.name, step.body);
       if (result == null) {
-        throw new PermanentFailure("step '%s' returned null as its result".formatted(step.name));
+        throw new UnusableResult(
+            "it has returned null; return a value, or write the step without 'return'");
       } else if (result.length > Steps.MAX_VALUE_BYTES) {
-        throw new PermanentFailure(
-            "the result of step '%s' has %d bytes, more than %d; store it elsewhere and return its name"
-                .formatted(step.name, result.length, Steps.MAX_VALUE_BYTES));
+        throw new UnusableResult(
+            "its result has %d bytes, more than %d; store it elsewhere and return its name"
+                .formatted(result.length, Steps.MAX_VALUE_BYTES));
       }
       return new Done(step, isParallel, Optional.of(Bytes.wrap(result.clone())), Optional.empty());
     } catch (Throwable failure) {
@@ -197,6 +207,10 @@ final class StepRunner {
     if (isClosed) {
       Thread.interrupted();
     }
+  }
+
+  synchronized boolean hasThreads() {
+    return !threads.isEmpty();
   }
 
   synchronized boolean isOnStepThread() {
@@ -243,7 +257,10 @@ final class StepRunner {
       return;
     }
     Throwable failure = end.failure().orElseThrow();
-    if (step.retried >= step.retries || isFinal(StoredFailures.unwrap(failure))) {
+    if (failure instanceof UnusableResult) {
+      // The work has succeeded, so the handler must not compensate for a failure.
+      throw runEnd.refuse("step '%s' has run, but %s".formatted(step.name, failure.getMessage()));
+    } else if (step.retried >= step.retries || isFinal(StoredFailures.unwrap(failure))) {
       step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
       if (end.isParallel()) {
         // The handler may wait for other things first, and the step must not run after each wait.

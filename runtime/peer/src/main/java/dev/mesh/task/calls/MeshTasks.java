@@ -262,7 +262,7 @@ public final class MeshTasks implements Tasks {
   @Override
   public CompletionStage<TaskView> queueSignal(
       String id, String name, String signalId, byte[] value) {
-    return send(id, name, Optional.of(Task.checkStep(signalId)), value);
+    return send(id, name, Optional.of(Task.checkSignalId(signalId)), value);
   }
 
   private CompletionStage<TaskView> send(
