@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
+import dev.mesh.lock.SessionClock;
 import dev.mesh.protocols.locks.SessionLease;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -61,7 +62,7 @@ public final class RemoteSession implements AutoCloseable {
     ObjectNode wanted = JsonNodeFactory.instance.objectNode().put("owner", owner);
     timeout.ifPresent(it -> wanted.put("timeout", it.toString()));
     MeshClient patient = client.withTimeouts(RETRY_TIMEOUT, ANSWER_TIMEOUT);
-    SessionLease.Moment sentAt = LeaseClock.now();
+    SessionLease.Moment sentAt = SessionClock.now();
     RemoteSession session = new RemoteSession(client, patient.post("/v1/sessions", wanted), sentAt);
     if (session.remainingMillis() < session.timeout.toMillis() * 3 / 4) {
       session.renew(patient);
@@ -90,7 +91,7 @@ public final class RemoteSession implements AutoCloseable {
   }
 
   private void renew(MeshClient through) {
-    SessionLease.Moment sentAt = LeaseClock.now();
+    SessionLease.Moment sentAt = SessionClock.now();
     through.put(path(), JsonNodeFactory.instance.objectNode());
     lease.renewed(sentAt);
   }
@@ -129,7 +130,7 @@ public final class RemoteSession implements AutoCloseable {
 
   /** Returns how long the session is sure to live without a renewal; 0 if it may have ended. */
   public long remainingMillis() {
-    return over.getCount() == 0 ? 0 : Math.max(0, lease.remainingMillis(LeaseClock.now()));
+    return over.getCount() == 0 ? 0 : Math.max(0, lease.remainingMillis(SessionClock.now()));
   }
 
   /** Returns whether the session is sure to be alive. Once false, the result stays false. */

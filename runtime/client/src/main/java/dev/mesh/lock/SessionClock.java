@@ -1,6 +1,6 @@
 package dev.mesh.lock;
 
-import dev.mesh.clock.MeshClock;
+import dev.mesh.protocols.clock.OwnClocks;
 import dev.mesh.protocols.locks.SessionLease.Moment;
 import dev.mesh.protocols.locks.SleepClock;
 import java.io.FileInputStream;
@@ -18,7 +18,8 @@ public final class SessionClock {
   private SessionClock() {}
 
   public static synchronized Moment now() {
-    return CLOCK.momentAt(MeshClock.ownClocks());
+    long monotonicMillis = Math.floorDiv(System.nanoTime(), 1_000_000);
+    return CLOCK.momentAt(new OwnClocks(monotonicMillis, System.currentTimeMillis()));
   }
 
   /** Reads Linux's time since the boot, which includes sleep; empty on other systems. */
