@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -59,7 +60,9 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * which opens the peer's store.
  *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
- * mesh.manage-cluster} is on.
+ * mesh.manage-cluster} is on. The peer stops in Pekko's coordinated shutdown, which {@code
+ * system.terminate()} and a TERM signal start: it takes no new tasks, lets running ones finish for
+ * {@code mesh.node.grace-period}, and answers calls until then.
  */
 public final class Mesh implements Extension, LockFactory {
   private static final ExtensionId<Mesh> ID =
@@ -76,6 +79,7 @@ public final class Mesh implements Extension, LockFactory {
   private final OpenCalls calls;
   private final DeferredTasks tasks;
   private final MeshGossip gossip;
+  private final OperatorCalls operator;
   private final CompletionStage<Void> serving;
 
   private Mesh(ActorSystem<?> system) {
@@ -85,6 +89,7 @@ public final class Mesh implements Extension, LockFactory {
     this.calls = OpenCalls.get(system);
     this.tasks = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
     this.gossip = OldGossipLimits.around(peer.gossip(), system.settings().config());
+    this.operator = new OperatorCalls(system, peer);
     this.serving = lifecycle.ready().thenAcceptAsync(tasks::forwardTo, system.executionContext());
   }
 
@@ -324,6 +329,48 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
+   * Asks all peers what is wrong, like {@code mesh status}. The stage completes within seconds,
+   * also without a majority. It fails with {@link OperatorException} until this peer belongs to a
+   * mesh.
+   */
+  public CompletionStage<MeshStatus> status() {
+    return operator.status();
+  }
+
+  /**
+   * Keeps new tasks away from a peer until {@link #undrain}, also across its restarts. The peer's
+   * running tasks go on. The stage fails with {@link OperatorException}.
+   */
+  public CompletionStage<Void> drain(PeerId peer) {
+    return operator.drain(peer, true);
+  }
+
+  /** Lets a drained peer take tasks again. The stage fails with {@link OperatorException}. */
+  public CompletionStage<Void> undrain(PeerId peer) {
+    return operator.drain(peer, false);
+  }
+
+  /**
+   * Takes any peer out of the mesh permanently, like {@code mesh leave}. Use it for a dead peer,
+   * which counts towards the majority until then. No data is lost. The stage completes when other
+   * peers have the replicas. It fails with {@link OperatorException}, after ten minutes at the
+   * latest.
+   */
+  public CompletionStage<Void> leave(PeerId peer) {
+    return operator.leave(peer);
+  }
+
+  /**
+   * Continues the mesh after a majority of its peers is lost for good, like {@code mesh forget}.
+   * Name all lost peers at once. The last writes may be lost, and each remaining peer {@link
+   * #mustBeReplaced}. The stage fails with {@link OperatorException} if a named peer answers, or if
+   * a majority runs: use {@link #leave(PeerId)} then.
+   */
+  public CompletionStage<DataLoss> forget(Set<PeerId> peers) {
+    return operator.forget(Set.copyOf(peers));
+  }
+
+  /**
    * Takes this peer out of the mesh permanently: other peers copy its replicas, then this peer is
    * removed from the registry. The stage completes with an empty value when the peer has left, or
    * with the reason why the peer cannot leave. Stop the peer afterwards. If it starts again on the
@@ -334,8 +381,8 @@ public final class Mesh implements Extension, LockFactory {
   }
 
   /**
-   * Completes when this peer has left the mesh, after {@link #leave} or after an operator's command
-   * at any peer. Stop the peer then.
+   * Completes when this peer has left the mesh, after {@link #leave()} or after an operator's
+   * command at any peer. Stop the peer then.
    */
   public CompletionStage<Void> left() {
     return calls.follow(lifecycle.left(), (why, uncertain) -> new IllegalStateException(why));

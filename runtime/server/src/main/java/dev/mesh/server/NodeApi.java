@@ -1,7 +1,6 @@
 package dev.mesh.server;
 
 import dev.mesh.Mesh;
-import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -12,16 +11,16 @@ import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Memory;
-import dev.mesh.memory.MemoryUsage;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.peer.status.Diagnoses;
+import dev.mesh.peer.status.PbftOverview;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
-import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.gossip.PeerFacts;
@@ -47,8 +46,6 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * is no actor system, the peer is reported as starting.
  */
 final class NodeApi implements MeshApi {
-  private static final double MEMORY_WARNING = 0.8;
-  private static final int PERCENT = 100;
   private static final Set<String> STATUS_WITH_REASON = Set.of("suspect", "failed");
 
   /** How long a diagnosis is cached. Each diagnosis queries every peer and replica. */
@@ -188,7 +185,8 @@ final class NodeApi implements MeshApi {
         .flatMap(PeerLifecycle::operatorServices)
         .flatMap(
             services ->
-                node.mesh().map(mesh -> new NodeConsensus(services, PbftOverview.of(mesh))));
+                node.mesh()
+                    .map(mesh -> new NodeConsensus(services, PbftOverview.of(mesh.system()))));
   }
 
   @Override
@@ -211,43 +209,12 @@ final class NodeApi implements MeshApi {
             state.directory(),
             state.health(),
             state.stoppedIncarnations()),
-        () ->
-            check
-                .diagnose()
-                .thenApply(PbftOverview.of(mesh)::addTo)
-                .thenApply(it -> it.with(clockWarnings(mesh)))
-                .thenApply(it -> it.with(shardWarnings(mesh)))
-                .thenCombine(mesh.memoryUsage(), NodeApi::withFullGroups)
-                .thenCombine(
-                    countsIfQuick(),
-                    (it, tasks) -> tasks.map(known -> FullKinds.addTo(it, known)).orElse(it)));
+        () -> Diagnoses.make(mesh.system(), check, countsIfQuick()));
   }
 
   @Override
   public CompletionStage<Optional<TaskCounts>> countsIfQuick() {
     return counts.get(tasks().isPresent(), MeshApi.super::countsIfQuick);
-  }
-
-  private static List<Finding> shardWarnings(Mesh mesh) {
-    return dev.mesh.peer.Peer.get(mesh.system()).shards().obstacle().stream().toList();
-  }
-
-  private static List<Finding> clockWarnings(Mesh mesh) {
-    return List.copyOf(MeshClock.get(mesh.system()).time().warnings().values());
-  }
-
-  private static Diagnosis withFullGroups(Diagnosis diagnosis, List<MemoryUsage> groups) {
-    return diagnosis.with(
-        groups.stream()
-            .filter(it -> it.share() > MEMORY_WARNING)
-            .map(
-                it ->
-                    new Finding(
-                        "the shared memory of group %d is %d%% full"
-                            .formatted(it.group(), (int) (PERCENT * it.share())),
-                        "delete entries that are not needed ('mesh kv usage' shows the size), or"
-                            + " raise mesh.memory.max-keys and max-bytes at all peers"))
-            .toList());
   }
 
   @Override

@@ -1,4 +1,5 @@
 package dev.mesh.server;
+import dev.mesh.peer.status.PbftOverview;
 
 import dev.mesh.events.Offence;
 import dev.mesh.groups.admin.GroupOperations;

@@ -7,6 +7,7 @@ import dev.mesh.pbft.PbftGroup;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.peer.status.PbftOverview;
 import dev.mesh.persistence.serialization.WireTraffic;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
@@ -63,7 +64,7 @@ final class NodeMetrics {
     put(Metric.WITHHELD_SLOTS, attempts.slots().withheld());
     add(MeshClock.get(mesh.system()).time());
     addLoad(state);
-    add(PbftOverview.of(mesh));
+    add(PbftOverview.of(mesh.system()));
     addDecisions(mesh.decisions().localCopies().stream().filter(it -> !it.isOpen()).toList());
     addMailboxes((ExtendedActorSystem) mesh.system().classicSystem());
   }

@@ -1,6 +1,5 @@
-package dev.mesh.server;
+package dev.mesh.peer.status;
 
-import dev.mesh.Mesh;
 import dev.mesh.pbft.PbftGroup;
 import dev.mesh.pbft.PbftService;
 import dev.mesh.peer.EvidenceLog;
@@ -17,23 +16,24 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The pBFT groups of which this peer holds a replica, for status and metrics. */
-record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
-  static PbftOverview of(Mesh mesh) {
-    Peer peer = Peer.get(mesh.system());
+public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
+  public static PbftOverview of(ActorSystem<?> system) {
+    Peer peer = Peer.get(system);
     return new PbftOverview(
         peer.pbft().map(PbftService::hostedGroups).orElse(List.of()), peer.evidence());
   }
 
-  SortedMap<String, PbftStatus> running() {
+  public SortedMap<String, PbftStatus> running() {
     SortedMap<String, PbftStatus> all = new TreeMap<>();
     groups.forEach(group -> group.status().ifPresent(status -> all.put(group.name(), status)));
     return all;
   }
 
   /** Returns how many more replicas can fail in the group with the smallest margin. */
-  OptionalInt tolerance() {
+  public OptionalInt tolerance() {
     return running().values().stream().mapToInt(it -> it.tolerance(evidence.knownFaulty())).min();
   }
 
@@ -92,7 +92,8 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
           new Finding(
               "the pBFT group '%s' has stopped, because its replicas agree on no checkpoint"
                   .formatted(group.name()),
-              "restart all replicas with the same build, whose machine is deterministic and has equal snapshots for equal states"));
+              "restart all replicas with the same build, whose machine is deterministic and has"
+                  + " equal snapshots for equal states"));
     }
     List<PeerId> absent =
         group.replicas().replicas().stream().filter(it -> !status.get().isVoting(it)).toList();
@@ -101,6 +102,7 @@ record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
         : Optional.of(
             new Finding(
                 "the pBFT group '%s' lacks the votes of %s".formatted(group.name(), absent),
-                "check that they run, and that the addresses in the trust list reach them; a replica with a new disk returns by itself"));
+                "check that they run, and that the addresses in the trust list reach them; a"
+                    + " replica with a new disk returns by itself"));
   }
 }

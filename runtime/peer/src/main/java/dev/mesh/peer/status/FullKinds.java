@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.peer.status;
 
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
