@@ -1,20 +1,14 @@
 package dev.mesh.surface;
 
-import static java.util.stream.Collectors.joining;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.tools.ToolProvider;
-import org.apiguardian.api.API;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,55 +43,13 @@ class JavadocExamplesTest {
       Pattern.compile(
           "^ \\* <pre>\\{@code$(.*?)^ \\* }</pre>$", Pattern.MULTILINE | Pattern.DOTALL);
 
-  private static final String PROGRAM =
-      """
-      import static java.nio.charset.StandardCharsets.UTF_8;
-      import static org.junit.jupiter.api.Assertions.*;
-      import java.time.*;
-      import java.util.concurrent.*;
-      import org.apache.pekko.actor.typed.ActorSystem;
-      import org.apache.pekko.persistence.query.*;
-      %s
-      abstract class Examples {
-        ActorSystem<Void> system;
-        Mesh mesh;
-        MeshException failure;
-        abstract static class Counter implements ReplicatedMachine {
-          static Counter empty() { return null; }
-        }
-        %s
-      }
-      """;
-
   @Test
   void everyEntryTypeOpensWithAnExampleThatCompiles(@TempDir Path folder) throws IOException {
-    String imports =
-        ApiTypes.promised().stream()
-            .filter(type -> ApiTypes.status(type) == API.Status.STABLE)
-            .filter(JavaClass::isTopLevelClass)
-            .map(type -> "import " + type.getName() + ";\n")
-            .collect(joining());
-    StringBuilder examples = new StringBuilder();
+    List<String> examples = new ArrayList<>();
     for (String type : ENTRY_TYPES) {
-      String example = exampleOf(type);
-      String method = "void %s() throws Exception {%s}\n";
-      boolean isClass = example.strip().startsWith("class ");
-      examples.append(isClass ? example : method.formatted(type.replace('/', '_'), example));
+      examples.add(exampleOf(type));
     }
-    Path source = folder.resolve("Examples.java");
-    Files.writeString(source, PROGRAM.formatted(imports, examples));
-    ByteArrayOutputStream errors = new ByteArrayOutputStream();
-    int result =
-        ToolProvider.getSystemJavaCompiler()
-            .run(
-                null,
-                null,
-                errors,
-                "-proc:none",
-                "-Xlint:deprecation",
-                "-Werror",
-                source.toString());
-    assertEquals(0, result, () -> errors.toString(StandardCharsets.UTF_8));
+    Snippets.assertCompile(examples, folder);
   }
 
   private static String exampleOf(String type) throws IOException {
