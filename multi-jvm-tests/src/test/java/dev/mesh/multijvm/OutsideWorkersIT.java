@@ -56,11 +56,13 @@ class OutsideWorkersIT {
         Stream.of("python3", "curl", "jq").map(Programs::find).allMatch(Optional::isPresent),
         "python3, curl or jq is not installed");
     TestClient mesh = peers.peer(0).client();
+    submit(mesh, "held", "reverse", "abc");
     submit(mesh, "lost", "reverse", "abc");
-    String claim = "{\"worker\": \"idle\", \"task\": \"lost\", \"lease\": \"1s\"}";
-    JsonNode claimed = mesh.post("/v1/work", claim).body();
+    String claim = "{\"worker\": \"idle\", \"task\": \"%s\", \"lease\": \"%s\"}";
+    assertEquals(1, mesh.post("/v1/work", claim.formatted("held", "5m")).body().size());
+    assertEquals(0, mesh.post("/v1/work", claim.formatted("held", "5m")).body().size());
+    JsonNode claimed = mesh.post("/v1/work", claim.formatted("lost", "1s")).body();
     assertEquals(1, claimed.size());
-    assertEquals(0, mesh.post("/v1/work", claim).body().size());
 
     start(
         folder.resolve("python.log"),

@@ -1,5 +1,4 @@
 package dev.mesh.server;
-import dev.mesh.peer.status.PbftOverview;
 
 import dev.mesh.events.Offence;
 import dev.mesh.groups.admin.GroupOperations;
@@ -10,6 +9,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.memory.Change;
 import dev.mesh.peer.operations.MajorityRecovery;
 import dev.mesh.peer.operations.OperatorServices;
+import dev.mesh.peer.status.PbftOverview;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.GroupId;
