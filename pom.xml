@@ -36,7 +36,8 @@
     <pekko-multi-node.version>1.4.0</pekko-multi-node.version>
     <!-- The version that Pekko uses. -->
     <jackson.version>2.21.6</jackson.version>
-    <netty.version>4.2.9.Final</netty.version>
+    <!-- The peer and its server also run on Netty 4.1, which Spring Boot 3 chooses. The tests of runtime/spring/example use that. -->
+    <netty.version>4.2.21.Final</netty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <logback.version>1.5.38</logback.version>
     <picocli.version>4.7.7</picocli.version>
@@ -299,8 +300,11 @@
                 <sourceFileInclude>dev/mesh/decision/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/events/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/gossip/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/json/MeshJson.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/json/ValueMapper.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/lock/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/memory/*.java</sourceFileInclude>
+                <sourceFileInclude>dev/mesh/spring/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/statemachine/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/task/*.java</sourceFileInclude>
                 <sourceFileInclude>dev/mesh/task/schedule/*.java</sourceFileInclude>

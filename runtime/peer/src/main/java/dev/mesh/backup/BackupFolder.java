@@ -231,6 +231,6 @@ public record BackupFolder(Path root) {
   }
 
   static StoreSettings storeSettings() {
-    return StoreSettings.of(ConfigFactory.defaultReference());
+    return StoreSettings.of(ConfigFactory.defaultReference(BackupFolder.class.getClassLoader()));
   }
 }

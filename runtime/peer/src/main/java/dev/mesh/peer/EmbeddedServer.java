@@ -1,6 +1,7 @@
 package dev.mesh.peer;
 
 import com.typesafe.config.Config;
+import dev.mesh.libraries.Libraries;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -18,9 +19,16 @@ public interface EmbeddedServer {
   /** Opens the port of a peer that has started. The server stops with the actor system. */
   void start(ActorSystem<?> system, Peer peer);
 
-  /** Returns the server; empty if {@code mesh-server} is not on the class path. */
+  /**
+   * Returns the server; empty if {@code mesh-server} is not on the class path.
+   *
+   * @throws IllegalStateException if a library of the server is too old
+   */
   static Optional<EmbeddedServer> installed() {
-    return ServiceLoader.load(EmbeddedServer.class, EmbeddedServer.class.getClassLoader())
-        .findFirst();
+    Optional<ServiceLoader.Provider<EmbeddedServer>> server =
+        ServiceLoader.load(EmbeddedServer.class, EmbeddedServer.class.getClassLoader()).stream()
+            .findFirst();
+    server.ifPresent(found -> Libraries.checkServer());
+    return server.map(ServiceLoader.Provider::get);
   }
 }

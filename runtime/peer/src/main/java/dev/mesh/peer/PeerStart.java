@@ -1,6 +1,7 @@
 package dev.mesh.peer;
 
 import com.typesafe.config.Config;
+import dev.mesh.libraries.Libraries;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.UnusedSettings;
 import dev.mesh.peer.settings.UnusedSettings.Http;
@@ -28,6 +29,7 @@ public final class PeerStart implements Extension {
   private final Peer peer;
 
   private PeerStart(ActorSystem<?> system) {
+    Libraries.checkPeer();
     Config config = OldSettings.translate(system.settings().config());
     boolean isLaunched = system.settings().setup().get(EventsSetup.class).isPresent();
     boolean wantsServer = !isLaunched && OldSettings.isSetByUser(config, UnusedSettings.HTTP_PORT);

@@ -1,12 +1,11 @@
 package dev.mesh.security;
 
+import dev.mesh.libraries.NettyLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -76,9 +75,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    * connections to {@code workers}. The thread ends when the server closes.
    */
   public static ServerBootstrap newServer(EventLoopGroup workers) {
-    EventLoopGroup acceptor =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("mesh-accept", true), NioIoHandler.newFactory());
+    EventLoopGroup acceptor = NettyLoops.create(1, new DefaultThreadFactory("mesh-accept", true));
     return new ServerBootstrap().group(acceptor, workers).handler(new ConnectionLimiter());
   }
 

@@ -1,8 +1,7 @@
 package dev.mesh.groups.link;
 
+import dev.mesh.libraries.NettyLoops;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -38,11 +37,7 @@ public final class EventLoop extends AbstractExecutorService {
    */
   EventLoop(String threadName, Thread.UncaughtExceptionHandler onError) {
     this.onError = onError;
-    group =
-        new MultiThreadIoEventLoopGroup(
-            1,
-            new DefaultThreadFactory(threadName, true, Thread.MAX_PRIORITY),
-            NioIoHandler.newFactory());
+    group = NettyLoops.create(1, new DefaultThreadFactory(threadName, true, Thread.MAX_PRIORITY));
     group.execute(
         () -> {
           CURRENT.set(this);

@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates and verifies signatures with Conscrypt (BoringSSL), which is more than ten times as fast
- * as the JDK. Uses the JDK's provider on platforms without Conscrypt's native library. Thread-safe.
+ * as the JDK. Uses the JDK's provider if Conscrypt, an optional dependency, is missing or does not
+ * run on this platform. Thread-safe.
  */
 public final class Ed25519 implements Signatures {
   private static final Logger LOG = LoggerFactory.getLogger(Ed25519.class);
@@ -77,10 +78,16 @@ public final class Ed25519 implements Signatures {
   }
 
   private static Provider fastestProvider() {
-    if (Conscrypt.isAvailable()) {
-      return Conscrypt.newProvider();
+    try {
+      if (Conscrypt.isAvailable()) {
+        return Conscrypt.newProvider();
+      }
+      LOG.warn("Conscrypt does not run on this platform, so pBFT uses the JDK's slow signatures");
+    } catch (NoClassDefFoundError missing) {
+      LOG.warn(
+          "Conscrypt is not on the class path, so pBFT uses the JDK's slow signatures; add the"
+              + " dependency org.conscrypt:conscrypt-openjdk-uber:2.9.0 at all replicas");
     }
-    LOG.warn("Conscrypt does not run on this platform, so pBFT uses the JDK's slow signatures");
     return jdkProvider();
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.pbft.link;
 
+import dev.mesh.libraries.NettyLoops;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
@@ -18,11 +19,9 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -118,9 +117,7 @@ public final class PbftTransport implements AutoCloseable {
                 .done());
     this.localHost = localHost;
     int count = Math.max(1, Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors() / 2));
-    this.threads =
-        new MultiThreadIoEventLoopGroup(
-            count, new DefaultThreadFactory("mesh-pbft", true), NioIoHandler.newFactory());
+    this.threads = NettyLoops.create(count, new DefaultThreadFactory("mesh-pbft", true));
     TrustList.Participant self =
         list.participants().get(list.ownerOf(key.publicKey()).orElseThrow());
     self.address().ifPresent(this::listen);
@@ -208,7 +205,8 @@ public final class PbftTransport implements AutoCloseable {
     if (warnedAbout.add(peer)) {
       LoggerFactory.getLogger(PbftTransport.class)
           .warn(
-              "{} has another trust list, mesh.name or protocol version; use the same at all participants of pBFT",
+              "{} has another trust list, mesh.name or protocol version; use the same at all"
+                  + " participants of pBFT",
               peer);
     }
   }

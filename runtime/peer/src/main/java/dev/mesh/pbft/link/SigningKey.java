@@ -59,7 +59,10 @@ public record SigningKey(Bytes privateKey, Bytes publicKey) {
     if (Files.exists(dataFolder.resolve(FILE))) {
       return read(dataFolder.resolve(FILE));
     }
-    try (Store store = Store.open(dataFolder, StoreSettings.of(ConfigFactory.defaultReference()))) {
+    try (Store store =
+        Store.open(
+            dataFolder,
+            StoreSettings.of(ConfigFactory.defaultReference(SigningKey.class.getClassLoader())))) {
       return of(store);
     }
   }

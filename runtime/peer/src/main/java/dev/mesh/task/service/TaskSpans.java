@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The OpenTelemetry spans of one run of a handler: the wait, the attempt, and each step. Only a
@@ -22,6 +23,14 @@ import java.util.concurrent.TimeUnit;
  */
 record TaskSpans(Optional<Span> attempt) {
   static final TaskSpans NONE = new TaskSpans(Optional.empty());
+
+  /**
+   * Whether the API can be asked for the global instance without a side effect. The version that
+   * Spring Boot 3 chooses has only {@code get}, after which nobody can set an instance any more.
+   */
+  private static final boolean HAS_GET_OR_NOOP =
+      Stream.of(GlobalOpenTelemetry.class.getMethods())
+          .anyMatch(it -> it.getName().equals("getOrNoop"));
 
   /**
    * Records a span for the time that the task has waited, and starts the attempt's span. For the
@@ -54,7 +63,7 @@ record TaskSpans(Optional<Span> attempt) {
   }
 
   private static SpanBuilder child(String name, Span parent) {
-    return GlobalOpenTelemetry.getOrNoop()
+    return (HAS_GET_OR_NOOP ? GlobalOpenTelemetry.getOrNoop() : GlobalOpenTelemetry.get())
         .getTracer("dev.mesh")
         .spanBuilder(name)
         .setParent(Context.root().with(parent));

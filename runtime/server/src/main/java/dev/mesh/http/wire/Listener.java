@@ -2,14 +2,13 @@ package dev.mesh.http.wire;
 
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
+import dev.mesh.libraries.NettyLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -69,10 +68,9 @@ public final class Listener {
     this.tls = tls;
     int threads = Runtime.getRuntime().availableProcessors() / PROCESSORS_PER_THREAD;
     this.loops =
-        new MultiThreadIoEventLoopGroup(
+        NettyLoops.create(
             Math.max(1, Math.min(threads, MAX_THREADS)),
-            new DefaultThreadFactory("mesh-http", true, Thread.NORM_PRIORITY),
-            NioIoHandler.newFactory());
+            new DefaultThreadFactory("mesh-http", true, Thread.NORM_PRIORITY));
     ChannelFuture bound = bootstrap().bind(address).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       shutDown();
