@@ -33,7 +33,7 @@ import java.util.TreeSet;
  *   <li>which of two updates wins: {@link HealthUpdate};
  *   <li>how updates spread: {@link HealthBroadcasts};
  *   <li>how this peer refutes an accusation: {@link OwnIncarnation};
- *   <li>cut links: {@link LinkStateTable};
+ *   <li>cut links: {@link LinkStateTable}, and {@link StoppedPeers};
  *   <li>longer time-outs while this peer is slow: {@link LocalHealth};
  *   <li>pauses of this process: {@link PauseDetector};
  *   <li>false accusers: {@link FalseAccusations};
@@ -58,6 +58,9 @@ public final class FailureDetector {
 
     /** The mesh consists of the peers in {@code rings}, this one included. */
     record PeersChanged(long nowNanos, ObserverRings rings) implements Input {}
+
+    /** These registered peers have announced their stop, and are not part of the rings. */
+    record PeersStopped(long nowNanos, Set<PeerId> peers) implements Input {}
 
     /**
      * A peer of the mesh is known to have started the given life (a run of its process) or a later
@@ -129,6 +132,7 @@ public final class FailureDetector {
   private final OwnIncarnation own;
   private final FalseAccusations accusations;
   private final ObservedPeers observed;
+  private final StoppedPeers stopped;
   private final FailureQuorum quorum;
   private final List<Effect> effects = new ArrayList<>();
   private ObserverRings rings = ObserverRings.NONE;
@@ -148,6 +152,7 @@ public final class FailureDetector {
     this.pauses = new PauseDetector(settings.tick().toNanos(), intervalNanos);
     this.accusations = new FalseAccusations(timeoutNanos);
     this.observed = new ObservedPeers(timeoutNanos / 2);
+    this.stopped = new StoppedPeers(timeoutNanos / 2);
     this.quorum = new FailureQuorum(self, timeoutNanos, own, localHealth, broadcasts, observed);
   }
 
@@ -159,6 +164,8 @@ public final class FailureDetector {
       tick(now);
     } else if (input instanceof Input.PeersChanged it) {
       updatePeers(it.rings(), now);
+    } else if (input instanceof Input.PeersStopped it) {
+      stopped.update(it.peers(), now);
     } else if (input instanceof Input.PeerKnown it) {
       meet(it.peer(), Incarnation.first(it.life()), now);
     } else if (input instanceof Input.Received it) {
@@ -237,7 +244,16 @@ public final class FailureDetector {
     links.updatePeers(latest, retransmissions);
     observed.updatePeers(latest.subjectsOf(self), now);
     accusations.retainAccusers(observed.ids());
-    links.updateOwn(observed.unheard(now));
+    reportLinks(now);
+  }
+
+  private void reportLinks(long now) {
+    Set<PeerId> unheard = observed.unheard(now);
+    stopped
+        .unheard(now)
+        .limit(Math.max(0, LinkReport.MAX_UNHEARD - unheard.size()))
+        .forEach(unheard::add);
+    links.updateOwn(unheard);
   }
 
   /**
@@ -259,7 +275,7 @@ public final class FailureDetector {
       endInterval(now);
     }
     pauses.checkAnswers(observed.all()); // a peer that observes no other needs no answer
-    links.updateOwn(observed.unheard(now));
+    reportLinks(now);
     boolean pingAll =
         isIntervalOver || !pauses.hasRecovered() || broadcasts.hasUrgentNews() || links.hasNews();
     observed.forEach((id, peer) -> check(id, peer, pingAll, now));
@@ -306,13 +322,14 @@ public final class FailureDetector {
     if (sender.isPresent() && message.incarnation().life() < sender.get().incarnation().life()) {
       return; // sent before the sender's latest restart
     }
+    stopped.markMessage(from, now);
     ObservedPeer peer = observed.get(from);
     boolean isLinkBack = peer != null && !observed.isHeard(peer, now);
     if (peer != null) {
       peer.markMessage(now);
     }
     if (isLinkBack) { // tell all peers now: they may need this link for a majority
-      links.updateOwn(observed.unheard(now));
+      reportLinks(now);
       observed.forEach((id, each) -> check(id, each, true, now));
     }
     message.links().forEach(links::receive);

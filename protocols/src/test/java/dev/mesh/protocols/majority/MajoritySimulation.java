@@ -110,6 +110,12 @@ final class MajoritySimulation {
     }
   }
 
+  /** Stops a peer in order: it tells the running peers first. */
+  void stop(PeerId peer) {
+    alive.stream().filter(other -> !other.equals(peer)).forEach(byId.get(peer)::announceStop);
+    crash(peer);
+  }
+
   /** Pauses the process for {@code millis}. Messages wait until it resumes. */
   void pause(PeerId peer, long millis) {
     SimulatedPeer paused = byId.get(peer);

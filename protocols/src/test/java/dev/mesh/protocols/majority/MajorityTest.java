@@ -148,6 +148,46 @@ class MajorityTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"DEFAULT,0,0", "DEFAULT,0,30000", "FAST,0,30000", "FAST,2,0"})
+  void aNewPeerJoinsWhileAnotherIsStopped(Times times, int stopped, long pauseMillis) {
+    Seeds.run(
+        SEEDS,
+        seed -> {
+          MajoritySimulation mesh = new MajoritySimulation(seed, times.profile(), 3, 1);
+          peers(0, 3).forEach(mesh::start);
+          mesh.run(SETTLED);
+          mesh.stop(peer(stopped));
+          mesh.run(pauseMillis);
+          mesh.start(peer(3));
+          mesh.run(SETTLED);
+          List<PeerId> running = peers(0, 4);
+          running.remove(peer(stopped));
+          mesh.assertOnlyWritable(running);
+          mesh.start(peer(stopped));
+          mesh.run(SETTLED);
+          mesh.assertOnlyWritable(peers(0, 4));
+          return mesh.trace();
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DEFAULT,3", "FAST,3", "FAST,5"})
+  void aPeerRestartsWhileAnotherIsStopped(Times times, int count) {
+    forSeeds(
+        times,
+        count,
+        mesh -> {
+          mesh.stop(peer(0));
+          mesh.run(SETTLED);
+          mesh.stop(peer(1));
+          mesh.run(SETTLED);
+          mesh.start(peer(1));
+          mesh.run(SETTLED);
+          mesh.assertOnlyWritable(peers(1, count));
+        });
+  }
+
+  @ParameterizedTest
   @CsvSource({"DEFAULT,3,1", "FAST,3,1", "FAST,5,2", "FAST,4,2"})
   void survivorsContinueWithoutForgottenPeersThoughTheseReturn(Times times, int count, int left) {
     List<PeerId> survivors = peers(0, left);

@@ -62,6 +62,9 @@ final class SimulatedPeer {
   /** The known contacts; survive crashes. */
   private List<Contact> remembered = List.of();
 
+  /** The peers that have announced their stop to this life, and the life of each. */
+  private final Map<PeerId, Long> stopping = new TreeMap<>();
+
   private FailureDetector detector;
   private PartitionJudge judge;
   private Discovery discovery;
@@ -111,6 +114,12 @@ final class SimulatedPeer {
     cluster = Optional.empty();
     joining.clear();
     reached.clear();
+    stopping.clear();
+  }
+
+  void announceStop(PeerId to) {
+    long ending = life;
+    mesh.send(this, to, there -> there.stopping.put(id, ending));
   }
 
   private void replaceSystem() {
@@ -161,13 +170,20 @@ final class SimulatedPeer {
   private void beat() {
     Set<PeerId> peers = new TreeSet<>(registry);
     peers.add(id);
+    Set<PeerId> stopped =
+        discovery.contacts().stream()
+            .filter(it -> it.incarnation() <= stopping.getOrDefault(it.peer(), Long.MIN_VALUE))
+            .map(Contact::peer)
+            .collect(Collectors.toSet());
+    peers.removeAll(stopped);
+    handle(new FailureDetector.Input.PeersStopped(nanos(), stopped));
     if (!peers.equals(observed)) {
       observed = peers;
       ObserverRings rings = ObserverRings.of(peers, HeartbeatSettings.OBSERVERS);
       handle(new FailureDetector.Input.PeersChanged(nanos(), rings));
     }
     for (Contact contact : discovery.contacts()) {
-      if (registry.contains(contact.peer())) {
+      if (registry.contains(contact.peer()) && !stopped.contains(contact.peer())) {
         handle(new FailureDetector.Input.PeerKnown(nanos(), contact.peer(), contact.incarnation()));
       }
     }

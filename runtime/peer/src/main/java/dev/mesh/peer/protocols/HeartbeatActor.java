@@ -92,6 +92,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private Set<PeerId> registry = Set.of();
   private Map<PeerId, Long> stopping = Map.of();
   private Set<PeerId> watched = Set.of();
+  private Set<PeerId> stopped = Set.of();
   private HealthReport published = HealthReport.NONE;
   private long publishedNanos = System.nanoTime();
 
@@ -217,6 +218,12 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
       }
     }
     expected.add(peer.id());
+    Set<PeerId> absent = new TreeSet<>(registry);
+    absent.removeAll(expected);
+    if (!absent.equals(stopped)) {
+      stopped = absent;
+      handle(new Input.PeersStopped(System.nanoTime(), absent));
+    }
     if (!expected.equals(watched)) {
       watched = expected;
       ObserverRings rings = ObserverRings.of(expected, HeartbeatSettings.OBSERVERS);
