@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,15 +27,21 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * its answer arrives, when its time limit expires, or when the actor system ends. After the system
  * has ended, a new call fails at once.
  *
- * <p>The JDK's timer checks the time limits every 100 ms, because the actor system's own timers
- * stop when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands
- * of calls a second: opening a call takes a lock that few threads share, and starts no timer.
+ * <p>A timer thread checks the time limits every 100 ms, because the actor system's own timers stop
+ * when the system ends. A Pekko extension; thread-safe. Fast enough for hundreds of thousands of
+ * calls a second: opening a call takes a lock that few threads share, and starts no timer.
  */
 public final class OpenCalls implements Extension {
   private static final Id ID = new Id();
   private static final long CHECK_MILLIS = 100;
   private static final int NO_LIMIT = -1;
   private static final int SHARDS = 32; // a power of two
+
+  /**
+   * Not the JDK's timer, which also runs the callbacks after an application's {@code orTimeout}.
+   */
+  private static final ScheduledExecutorService TIMER =
+      Executors.newSingleThreadScheduledExecutor(work -> daemon(work, "mesh-call-timer"));
 
   private final ExtendedActorSystem system;
   private final Shard[] shards = new Shard[SHARDS];
@@ -316,9 +324,8 @@ public final class OpenCalls implements Extension {
   public <T> CompletionStage<T> after(
       Duration pause, Unanswered unanswered, Supplier<? extends CompletionStage<T>> next) {
     Call<Void> paused = open(unanswered);
-    return paused
-        .completeOnTimeout(null, pause.toMillis(), TimeUnit.MILLISECONDS)
-        .thenComposeAsync(elapsed -> next.get(), system.dispatcher());
+    schedule(pause.toMillis(), () -> paused.complete(null));
+    return paused.thenComposeAsync(elapsed -> next.get(), system.dispatcher());
   }
 
   /** Runs an action after a pause, unless the actor system ends first. */
@@ -333,8 +340,18 @@ public final class OpenCalls implements Extension {
   }
 
   private void scheduleCheck() {
-    CompletableFuture.delayedExecutor(CHECK_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(this::check);
+    schedule(CHECK_MILLIS, this::check);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // nothing is cancelled, and no action throws
+  private static void schedule(long millis, Runnable action) {
+    TIMER.schedule(action, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private static Thread daemon(Runnable work, String name) {
+    Thread thread = new Thread(work, name);
+    thread.setDaemon(true);
+    return thread;
   }
 
   private void check() {
@@ -371,10 +388,7 @@ public final class OpenCalls implements Extension {
   /** Fails calls on a new thread, because their callbacks may be slow. */
   private static void giveUp(List<Call<?>> calls, String why) {
     if (!calls.isEmpty()) {
-      Thread thread =
-          new Thread(() -> calls.forEach(call -> call.giveUp(why)), "mesh-unanswered-calls");
-      thread.setDaemon(true);
-      thread.start();
+      daemon(() -> calls.forEach(call -> call.giveUp(why)), "mesh-unanswered-calls").start();
     }
   }
 

@@ -140,13 +140,14 @@ class LayersTest {
   /**
    * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes
    * the future when the actor system terminates. The rule leaves out futures that only the store, a
-   * connection or the process completes.
+   * connection, the process or another future completes.
    */
   @ArchTest
   static final ArchRule everyCallEnds =
       noClasses()
           .that()
           .resideOutsideOfPackages(
+              "dev.mesh.callbacks..",
               "dev.mesh.cli..",
               "dev.mesh.client..",
               "dev.mesh.node..",

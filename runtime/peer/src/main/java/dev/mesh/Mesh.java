@@ -1,5 +1,8 @@
 package dev.mesh;
 
+import static dev.mesh.MeshFacade.FACADE;
+
+import dev.mesh.callbacks.Callbacks;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
@@ -59,6 +62,9 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * the settings. Thread-safe. Only two calls block: {@link #backUp}, and the first {@link #get},
  * which opens the peer's store.
  *
+ * <p>The stages of this API complete, and its listeners run, on callback threads, where the
+ * application may block and wait for other calls. The stages complete in any order.
+ *
  * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
  * mesh.manage-cluster} is on. The peer stops in Pekko's coordinated shutdown, which {@code
  * system.terminate()} and a TERM signal start: it takes no new tasks, lets running ones finish for
@@ -77,7 +83,7 @@ public final class Mesh implements Extension, LockFactory {
   private final Peer peer;
   private final PeerLifecycle lifecycle;
   private final OpenCalls calls;
-  private final DeferredTasks tasks;
+  private final Tasks tasks;
   private final MeshGossip gossip;
   private final OperatorCalls operator;
   private final CompletionStage<Void> serving;
@@ -87,10 +93,12 @@ public final class Mesh implements Extension, LockFactory {
     this.peer = PeerStart.run(system);
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
-    this.tasks = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
-    this.gossip = OldGossipLimits.around(peer.gossip(), system.settings().config());
+    DeferredTasks deferred = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
+    this.tasks = FACADE.wrap(deferred);
+    this.gossip = FACADE.wrap(OldGossipLimits.around(peer.gossip(), system.settings().config()));
     this.operator = new OperatorCalls(system, peer);
-    this.serving = lifecycle.ready().thenAcceptAsync(tasks::forwardTo, system.executionContext());
+    this.serving =
+        lifecycle.ready().thenAcceptAsync(deferred::forwardTo, system.executionContext());
   }
 
   /**
@@ -147,6 +155,10 @@ public final class Mesh implements Extension, LockFactory {
 
   /** Completes when this peer is a member of its mesh, has recovered, and answers calls. */
   public CompletionStage<Mesh> ready() {
+    return Callbacks.SHARED.relay(whenReady());
+  }
+
+  private CompletionStage<Mesh> whenReady() {
     return calls.follow(
         serving
             .thenCompose(done -> ReplicatedLogExtension.get(system).available())
@@ -168,7 +180,7 @@ public final class Mesh implements Extension, LockFactory {
    * #ready}.
    */
   public Schedules schedules() {
-    return new Schedules(ScheduleClient.get(system));
+    return new Schedules(ScheduleClient.get(system), Callbacks.SHARED);
   }
 
   /**
@@ -178,7 +190,7 @@ public final class Mesh implements Extension, LockFactory {
    * @throws dev.mesh.memory.MemoryException if the name is empty or too long
    */
   public Memory memory(String namespace) {
-    return peer.memory().namespace(namespace);
+    return FACADE.wrap(peer.memory().namespace(namespace));
   }
 
   /**
@@ -188,22 +200,22 @@ public final class Mesh implements Extension, LockFactory {
    */
   @Override
   public MeshLock lock(String name) {
-    return peer.locks().ownLocks().lock(name);
+    return FACADE.wrap(peer.locks().ownLocks().lock(name));
   }
 
   @Override
   public MeshLock sharedLock(String name) {
-    return peer.locks().ownLocks().sharedLock(name);
+    return FACADE.wrap(peer.locks().ownLocks().sharedLock(name));
   }
 
   @Override
   public MeshLock semaphore(String name, int permits) {
-    return peer.locks().ownLocks().semaphore(name, permits);
+    return FACADE.wrap(peer.locks().ownLocks().semaphore(name, permits));
   }
 
   @Override
   public Election election(String name) {
-    return peer.locks().ownLocks().election(name);
+    return FACADE.wrap(peer.locks().ownLocks().election(name));
   }
 
   /**
@@ -212,7 +224,7 @@ public final class Mesh implements Extension, LockFactory {
    * because all code at this peer shares it.
    */
   public CompletionStage<Session> session() {
-    return peer.locks().ownSession().thenApply(session -> session);
+    return FACADE.call(() -> peer.locks().ownSession().thenApply(session -> session));
   }
 
   /**
@@ -222,17 +234,17 @@ public final class Mesh implements Extension, LockFactory {
    * @param timeout how long the session outlives this peer: 2 seconds to 10 minutes
    */
   public CompletionStage<Session> openSession(String owner, Duration timeout) {
-    return peer.locks().openKept(owner, timeout).thenApply(session -> session);
+    return FACADE.call(() -> peer.locks().openKept(owner, timeout).thenApply(session -> session));
   }
 
   /** Returns the API for proposing decisions, voting on them, and acting on their outcomes. */
   public Decisions decisions() {
-    return peer.decisions();
+    return FACADE.wrap(peer.decisions());
   }
 
   /** Returns the API through which programs outside the mesh use sessions and locks. */
   public Locks locks() {
-    return peer.locks();
+    return FACADE.wrap(peer.locks());
   }
 
   /** Returns a namespace of the shared memory whose values are objects, written as JSON. */
@@ -245,7 +257,7 @@ public final class Mesh implements Extension, LockFactory {
    * seconds and does not fail.
    */
   public CompletionStage<List<MemoryUsage>> memoryUsage() {
-    return peer.memory().usage();
+    return FACADE.call(() -> peer.memory().usage());
   }
 
   /**
@@ -279,9 +291,12 @@ public final class Mesh implements Extension, LockFactory {
    */
   public CompletionStage<Replicated> replicate(
       String name, Supplier<? extends ReplicatedMachine> machine) {
-    return calls.follow(
-        peer.replicatedGroups().join(name, machine, ready()),
-        (why, uncertain) -> new IllegalStateException(why + " before '" + name + "' answered"));
+    return FACADE.call(
+        () ->
+            calls.follow(
+                peer.replicatedGroups().join(name, machine, whenReady()),
+                (why, uncertain) ->
+                    new IllegalStateException(why + " before '" + name + "' answered")));
   }
 
   /**
@@ -295,9 +310,11 @@ public final class Mesh implements Extension, LockFactory {
     return switch (protocol) {
       case RAFT -> replicate(name, machine);
       case PBFT ->
-          peer.pbft()
-              .orElseThrow(() -> new IllegalStateException(PbftSettings.MISSING))
-              .replicate(name, machine.get());
+          FACADE.call(
+              () ->
+                  peer.pbft()
+                      .orElseThrow(() -> new IllegalStateException(PbftSettings.MISSING))
+                      .replicate(name, machine.get()));
     };
   }
 
@@ -334,7 +351,7 @@ public final class Mesh implements Extension, LockFactory {
    * mesh.
    */
   public CompletionStage<MeshStatus> status() {
-    return operator.status();
+    return FACADE.call(() -> operator.status());
   }
 
   /**
@@ -342,12 +359,12 @@ public final class Mesh implements Extension, LockFactory {
    * running tasks go on. The stage fails with {@link OperatorException}.
    */
   public CompletionStage<Void> drain(PeerId peer) {
-    return operator.drain(peer, true);
+    return FACADE.call(() -> operator.drain(peer, true));
   }
 
   /** Lets a drained peer take tasks again. The stage fails with {@link OperatorException}. */
   public CompletionStage<Void> undrain(PeerId peer) {
-    return operator.drain(peer, false);
+    return FACADE.call(() -> operator.drain(peer, false));
   }
 
   /**
@@ -357,7 +374,7 @@ public final class Mesh implements Extension, LockFactory {
    * latest.
    */
   public CompletionStage<Void> leave(PeerId peer) {
-    return operator.leave(peer);
+    return FACADE.call(() -> operator.leave(peer));
   }
 
   /**
@@ -367,7 +384,7 @@ public final class Mesh implements Extension, LockFactory {
    * a majority runs: use {@link #leave(PeerId)} then.
    */
   public CompletionStage<DataLoss> forget(Set<PeerId> peers) {
-    return operator.forget(Set.copyOf(peers));
+    return FACADE.call(() -> operator.forget(Set.copyOf(peers)));
   }
 
   /**
@@ -377,7 +394,7 @@ public final class Mesh implements Extension, LockFactory {
    * same folder, it joins as a new member.
    */
   public CompletionStage<Optional<String>> leave() {
-    return peer.leave();
+    return FACADE.call(peer::leave);
   }
 
   /**
@@ -385,7 +402,7 @@ public final class Mesh implements Extension, LockFactory {
    * command at any peer. Stop the peer then.
    */
   public CompletionStage<Void> left() {
-    return calls.follow(lifecycle.left(), (why, uncertain) -> new IllegalStateException(why));
+    return notice(lifecycle.left());
   }
 
   /**
@@ -398,8 +415,7 @@ public final class Mesh implements Extension, LockFactory {
    * run-coordinated-shutdown-when-down}).
    */
   public CompletionStage<String> mustBeReplaced() {
-    return calls.follow(
-        lifecycle.systemObsolete(), (why, uncertain) -> new IllegalStateException(why));
+    return notice(lifecycle.systemObsolete());
   }
 
   /**
@@ -407,6 +423,11 @@ public final class Mesh implements Extension, LockFactory {
    * example after a storage failure.
    */
   public CompletionStage<Throwable> failed() {
-    return calls.follow(lifecycle.failed(), (why, uncertain) -> new IllegalStateException(why));
+    return notice(lifecycle.failed());
+  }
+
+  private <T> CompletionStage<T> notice(CompletionStage<T> change) {
+    return Callbacks.SHARED.relay(
+        calls.follow(change, (why, uncertain) -> new IllegalStateException(why)));
   }
 }

@@ -75,7 +75,7 @@ public interface Decisions {
   interface Validator {
     /**
      * Returns why a motion (a proposal with its defaults filled in) is refused; empty if it may be
-     * voted on. Must not block.
+     * voted on. Runs on a callback thread, and may block.
      */
     Optional<String> objection(Motion motion);
   }

@@ -1,12 +1,12 @@
 package dev.mesh.events;
 
+import dev.mesh.callbacks.Lane;
 import dev.mesh.protocols.PeerId;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +38,7 @@ public final class MeshEvents {
   private final int kept;
   private final InstantSource clock;
   private final Deque<MeshEvent> latest = new ArrayDeque<>();
-  private final List<Consumer<MeshEvent>> listeners = new CopyOnWriteArrayList<>();
+  private final List<Listener> listeners = new ArrayList<>();
   private final long firstId;
   private long nextId;
 
@@ -71,22 +71,12 @@ public final class MeshEvents {
   }
 
   /** Adds an event that the peer {@code at} has just noticed, and calls the listeners. */
-  public void record(PeerId at, MeshEvent.What what) {
-    MeshEvent event;
-    synchronized (this) {
-      event = new MeshEvent(nextId++, clock.instant(), at, what);
-      latest.addLast(event);
-      if (latest.size() > kept) {
-        latest.removeFirst();
-      }
+  public synchronized void record(PeerId at, MeshEvent.What what) {
+    latest.addLast(new MeshEvent(nextId++, clock.instant(), at, what));
+    if (latest.size() > kept) {
+      latest.removeFirst();
     }
-    for (Consumer<MeshEvent> listener : listeners) {
-      try {
-        listener.accept(event);
-      } catch (RuntimeException e) {
-        LOG.warn("A listener failed on an event", e);
-      }
-    }
+    listeners.forEach(Listener::wake);
   }
 
   /** Returns all events that are kept. */
@@ -124,10 +114,11 @@ public final class MeshEvents {
   }
 
   /**
-   * Calls {@code listener} with each event from now on. The listener runs on the thread that
-   * records the event, so it must not block, and it may be called by several threads at once.
+   * Calls {@code listener} with each event from now on. The listener gets the events one at a time
+   * and in order, on a callback thread, and may block. If it falls further behind than the log
+   * keeps events, it misses the oldest, and a warning is logged.
    *
-   * @return the subscription; close it to unsubscribe
+   * @return the subscription; after it is closed, the listener gets at most one more event
    * @throws IllegalStateException if there are already {@value #MAX_LISTENERS} listeners
    */
   public synchronized Subscription subscribe(Consumer<MeshEvent> listener) {
@@ -135,8 +126,60 @@ public final class MeshEvents {
       throw new IllegalStateException(
           "there are " + MAX_LISTENERS + " listeners to the mesh's events; close one first");
     }
-    listeners.add(listener);
-    return () -> listeners.remove(listener);
+    Listener added = new Listener(listener);
+    listeners.add(added);
+    return added;
+  }
+
+  /** Reads the log for one subscriber. The log's lock guards {@link #isWoken}. */
+  private final class Listener implements Subscription {
+    private final Consumer<MeshEvent> subscriber;
+    private final Lane lane = Lane.serial();
+    private long lastId = latestId();
+    private boolean isWoken;
+    private volatile boolean isClosed;
+
+    Listener(Consumer<MeshEvent> subscriber) {
+      this.subscriber = subscriber;
+    }
+
+    void wake() {
+      if (!isWoken) {
+        isWoken = true;
+        lane.execute(this::read);
+      }
+    }
+
+    private void read() {
+      Batch batch;
+      synchronized (MeshEvents.this) {
+        isWoken = false;
+        batch = after(lastId);
+        lastId = latestId();
+      }
+      if (batch.missed() > 0) {
+        LOG.warn("A listener is too slow, and misses {} events", batch.missed());
+      }
+      batch.events().forEach(this::pass);
+    }
+
+    private void pass(MeshEvent event) {
+      try {
+        if (!isClosed) {
+          subscriber.accept(event);
+        }
+      } catch (RuntimeException e) {
+        LOG.warn("A listener failed on an event", e);
+      }
+    }
+
+    @Override
+    public void close() {
+      isClosed = true;
+      synchronized (MeshEvents.this) {
+        listeners.remove(this);
+      }
+    }
   }
 
   /** The subscription of a listener. */

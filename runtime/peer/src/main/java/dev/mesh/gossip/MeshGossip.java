@@ -76,8 +76,8 @@ public interface MeshGossip {
    * Adds this peer's value to an aggregate, which {@code Mesh.aggregate(name)} returns at all
    * peers.
    *
-   * @param value supplies the value in every gossip round; must be thread-safe and quick. A result
-   *     that is not finite is left out
+   * @param value supplies the value for the next gossip round, on a callback thread. While the
+   *     supplier blocks, its last value stays. A result that is not finite is left out
    * @throws IllegalArgumentException if the name is {@code load} (reserved by the mesh), if the
    *     name does not have 1 to 100 characters, or if this peer contributes to 16 aggregates
    *     already

@@ -1,5 +1,6 @@
 package dev.mesh.memory;
 
+import dev.mesh.callbacks.Callbacks;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.serialization.JsonValues;
 import java.util.Optional;
@@ -74,24 +75,10 @@ public final class TypedMemory<T> {
   }
 
   private CompletionStage<T> update(String key, T absent, UnaryOperator<T> change, int tries) {
-    // The threads that complete calls also run the replicas, so they must not run the caller's
-    // code.
     return bytes
         .get(key)
-        .thenComposeAsync(
-            found -> {
-              Versioned<T> old =
-                  found.map(this::parse).orElse(new Versioned<>(absent, Memory.ABSENT));
-              T next = change.apply(old.value());
-              if (next.equals(old.value())) {
-                return CompletableFuture.completedStage(next);
-              }
-              CompletionStage<?> written =
-                  next.equals(absent)
-                      ? bytes.delete(key, old.version())
-                      : compareAndSet(key, old.version(), next);
-              return written.thenApply(done -> next);
-            })
+        .thenCompose(found -> Callbacks.SHARED.supply(() -> change(key, found, absent, change)))
+        .thenCompose(written -> written)
         .exceptionallyCompose(
             failure -> {
               if (!(Failures.unwrap(failure) instanceof MismatchException)) {
@@ -104,6 +91,20 @@ public final class TypedMemory<T> {
               }
               return update(key, absent, change, tries + 1);
             });
+  }
+
+  private CompletionStage<T> change(
+      String key, Optional<KeyValue> found, T absent, UnaryOperator<T> change) {
+    Versioned<T> old = found.map(this::parse).orElse(new Versioned<>(absent, Memory.ABSENT));
+    T next = change.apply(old.value());
+    if (next.equals(old.value())) {
+      return CompletableFuture.completedStage(next);
+    }
+    CompletionStage<?> written =
+        next.equals(absent)
+            ? bytes.delete(key, old.version())
+            : compareAndSet(key, old.version(), next);
+    return written.thenApply(done -> next);
   }
 
   /** Deletes a key, and returns whether it existed. */

@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.callbacks.Callbacks;
 import dev.mesh.lock.Lease;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.MeshLock;
@@ -87,7 +88,8 @@ public final class PekkoLease extends org.apache.pekko.coordination.lease.javads
     } else {
       callback.ifPresent(onLost::set);
     }
-    return request.thenApply(granted -> granted.filter(Lease::isHeld).isPresent());
+    return request.thenApplyAsync(
+        granted -> granted.filter(Lease::isHeld).isPresent(), Callbacks.LEASES);
   }
 
   private CompletableFuture<Optional<Lease>> newRequest(AtomicReference<Runnable> callback) {
@@ -115,7 +117,7 @@ public final class PekkoLease extends org.apache.pekko.coordination.lease.javads
         .orElse(CompletableFuture.completedStage(null))
         .thenApply(done -> true)
         .whenComplete(answer::settle);
-    return answer;
+    return answer.whenCompleteAsync((done, failure) -> {}, Callbacks.LEASES);
   }
 
   @Override

@@ -59,8 +59,9 @@ public interface Replicated extends dev.mesh.replicated.Replicated {
   /**
    * Returns the single-threaded event loop that runs this peer's replicas and their connections. An
    * application that serves clients with Netty may register its channels here: then no command or
-   * answer is handed from thread to thread. Code on this loop must be short and must not block,
-   * because it would delay all groups of this peer.
+   * answer is handed from thread to thread, because the stage of a call that is made on this loop
+   * does not go to a callback thread. Code on this loop must be short and must not block, because
+   * it would delay all groups of this peer.
    */
   EventLoopGroup loop();
 }

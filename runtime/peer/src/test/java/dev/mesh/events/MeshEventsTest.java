@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.mesh.protocols.PeerId;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class MeshEventsTest {
@@ -59,26 +62,54 @@ class MeshEventsTest {
   }
 
   @Test
-  void callsListenersUntilTheyUnsubscribe() {
-    List<MeshEvent> heard = new ArrayList<>();
+  void callsListenersUntilTheyUnsubscribe() throws InterruptedException {
+    BlockingQueue<MeshEvent> heard = new LinkedBlockingQueue<>();
     MeshEvents.Subscription subscription = events.subscribe(heard::add);
     happens(1);
+    assertEquals("p0 is alive", next(heard).what().text());
     subscription.close();
+    BlockingQueue<MeshEvent> later = new LinkedBlockingQueue<>();
+    events.subscribe(later::add);
     happens(1);
-    assertEquals(1, heard.size());
-    assertEquals("p0 is alive", heard.get(0).what().text());
+    next(later);
+    assertEquals(0, heard.size());
   }
 
   @Test
-  void callsOtherListenersAfterOneHasFailed() {
-    List<MeshEvent> heard = new ArrayList<>();
+  void callsAListenerAgainAfterItHasFailed() throws InterruptedException {
+    BlockingQueue<MeshEvent> heard = new LinkedBlockingQueue<>();
     events.subscribe(
         event -> {
+          heard.add(event);
           throw new IllegalStateException("meant to fail");
         });
-    events.subscribe(heard::add);
+    happens(2);
+    assertEquals(next(heard).id() + 1, next(heard).id());
+  }
+
+  @Test
+  void aBlockedListenerDelaysNobodyAndThenGetsTheKeptEventsInOrder() throws InterruptedException {
+    BlockingQueue<MeshEvent> heard = new LinkedBlockingQueue<>();
+    BlockingQueue<MeshEvent> other = new LinkedBlockingQueue<>();
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    events.subscribe(
+        event -> {
+          heard.add(event);
+          gate.join();
+        });
     happens(1);
-    assertEquals(1, heard.size());
+    next(heard);
+    events.subscribe(other::add);
+    happens(KEPT + 2);
+    next(other);
+    gate.complete(null);
+    for (MeshEvent kept : events.recent().events()) {
+      assertEquals(kept, next(heard));
+    }
+  }
+
+  private static MeshEvent next(BlockingQueue<MeshEvent> heard) throws InterruptedException {
+    return Objects.requireNonNull(heard.poll(90, TimeUnit.SECONDS), "no event came");
   }
 
   @Test

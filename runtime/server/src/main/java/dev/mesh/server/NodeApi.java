@@ -30,6 +30,7 @@ import dev.mesh.protocols.heartbeat.PeerObservation;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
+import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -118,7 +119,12 @@ final class NodeApi implements MeshApi {
   }
 
   private static PeerState state(Mesh mesh) {
-    return dev.mesh.peer.Peer.get(mesh.system()).state();
+    return services(mesh).state();
+  }
+
+  /** Returns the peer's services, whose answers do not go through the application's threads. */
+  private static dev.mesh.peer.Peer services(Mesh mesh) {
+    return dev.mesh.peer.Peer.get(mesh.system());
   }
 
   private static List<Peer> peers(Mesh mesh) {
@@ -229,22 +235,24 @@ final class NodeApi implements MeshApi {
 
   @Override
   public Optional<Locks> locks() {
-    return tasks().flatMap(ready -> node.mesh()).map(Mesh::locks);
+    return tasks().flatMap(ready -> node.mesh()).map(mesh -> services(mesh).locks());
   }
 
   @Override
   public Optional<Memory> memory(String namespace) {
-    return node.mesh().map(mesh -> mesh.memory(namespace));
+    return node.mesh().map(mesh -> services(mesh).memory().namespace(namespace));
   }
 
   @Override
   public Optional<Schedules> schedules() {
-    return tasks().flatMap(ready -> node.mesh()).map(Mesh::schedules);
+    return tasks()
+        .flatMap(ready -> node.mesh())
+        .map(mesh -> new Schedules(ScheduleClient.get(mesh.system())));
   }
 
   @Override
   public Optional<Decisions> decisions() {
-    return tasks().flatMap(ready -> node.mesh()).map(Mesh::decisions);
+    return tasks().flatMap(ready -> node.mesh()).map(mesh -> services(mesh).decisions());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.mesh.decision.service;
 
+import dev.mesh.callbacks.Callbacks;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.DecisionException;
 import dev.mesh.decision.DecisionException.Code;
@@ -107,11 +108,15 @@ public final class DecisionService implements Decisions {
     return call(
         () -> {
           Motion motion = motion(proposal, clock.instant());
-          Optional<String> objection = objection(motion);
-          if (objection.isPresent()) {
-            throw DecisionException.invalid("the proposal is refused: " + objection.get());
-          }
-          return serviceFor(proposal.protocol()).propose(motion);
+          return objection(motion)
+              .thenCompose(
+                  objection -> {
+                    if (objection.isPresent()) {
+                      throw DecisionException.invalid(
+                          "the proposal is refused: " + objection.get());
+                    }
+                    return serviceFor(proposal.protocol()).propose(motion);
+                  });
         });
   }
 
@@ -151,11 +156,13 @@ public final class DecisionService implements Decisions {
     return peers.isEmpty() ? peer.registry() : peers.keySet();
   }
 
-  private Optional<String> objection(Motion motion) {
+  private CompletionStage<Optional<String>> objection(Motion motion) {
     Optional<String> builtIn =
         Delivery.isAssignment(motion) ? delivery.objection(motion) : Optional.empty();
-    return builtIn.or(
-        () -> motion.type().map(validators::get).flatMap(validator -> validator.objection(motion)));
+    Optional<Validator> validator = motion.type().map(validators::get);
+    return builtIn.isPresent() || validator.isEmpty()
+        ? CompletableFuture.completedStage(builtIn)
+        : Callbacks.SHARED.supply(() -> validator.get().objection(motion));
   }
 
   @Override

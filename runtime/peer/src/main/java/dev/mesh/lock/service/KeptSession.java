@@ -1,5 +1,7 @@
 package dev.mesh.lock.service;
 
+import dev.mesh.callbacks.Callbacks;
+import dev.mesh.callbacks.Lane;
 import dev.mesh.lock.Election;
 import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.MeshLock;
@@ -9,24 +11,14 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.locks.LockAnswer;
 import dev.mesh.protocols.locks.LockCommand;
 import dev.mesh.protocols.locks.SessionLease;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 
 /**
  * A session that this peer renews. It ends as soon as its {@link SessionLease} has run out, which
  * is before the mesh gives the session's locks to others. Thread-safe.
  */
 public final class KeptSession implements Session {
-  /**
-   * Runs the callbacks of ended sessions. Has its own threads, because a shared pool might be busy
-   * or shut down.
-   */
-  private static final Executor NOTIFIER =
-      Executors.newCachedThreadPool(new DefaultThreadFactory("mesh-session-ended", true));
-
   private final LockService service;
   private final String id;
   private final SessionLease lease;
@@ -52,7 +44,7 @@ public final class KeptSession implements Session {
   /** Begins to renew a session that was just opened. */
   static KeptSession start(LockService service, String id, SessionLease lease) {
     KeptSession session = new KeptSession(service, id, lease);
-    session.onEnded(session.held::loseAll);
+    session.onEnded(session.held::loseAll, Lane.serial()); // never behind a blocked action
     session.scheduleRenewal();
     return session;
   }
@@ -115,7 +107,11 @@ public final class KeptSession implements Session {
 
   @Override
   public void onEnded(Runnable action) {
-    ended.minimalCompletionStage().whenCompleteAsync((done, failure) -> action.run(), NOTIFIER);
+    onEnded(action, Callbacks.LEASES);
+  }
+
+  private void onEnded(Runnable action, Lane lane) {
+    ended.minimalCompletionStage().whenComplete((done, failure) -> lane.execute(action));
   }
 
   @Override

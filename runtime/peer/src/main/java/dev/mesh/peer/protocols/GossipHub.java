@@ -18,13 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.function.DoubleSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.DispatcherSelector;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The application's access to gossip. {@link GossipActor} puts entries and aggregates here, and the
@@ -37,12 +33,11 @@ public final class GossipHub implements MeshGossip {
 
   private static final int MAX_NAME = 100;
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
-  private static final Logger LOG = LoggerFactory.getLogger(GossipHub.class);
 
   /** The actor that writes entries. */
   private record Attached(ActorRef<GossipActor.Command> actor, ActorSystem<?> system) {}
 
-  private final Map<String, DoubleSupplier> contributions = new ConcurrentHashMap<>();
+  private final Map<String, Contribution> contributions = new ConcurrentHashMap<>();
   private final List<GossipSubscription> subscriptions = new CopyOnWriteArrayList<>();
   private volatile HashTree<AppEntry> entries = HashTree.empty();
   private volatile Map<String, Aggregate> aggregates = Map.of();
@@ -116,14 +111,12 @@ public final class GossipHub implements MeshGossip {
           "there are " + MAX_SUBSCRIPTIONS + " subscriptions; close one first");
     }
     GossipSubscription added = new GossipSubscription(prefix, listener, subscriptions::remove);
-    attached.ifPresent(
-        there ->
-            entries.forEach(
-                entry -> {
-                  if (!entry.isTombstone()) {
-                    added.offer(entry, executor(there));
-                  }
-                }));
+    entries.forEach(
+        entry -> {
+          if (!entry.isTombstone()) {
+            added.offer(entry);
+          }
+        });
     subscriptions.add(added);
     return added;
   }
@@ -141,7 +134,9 @@ public final class GossipHub implements MeshGossip {
             "'%s' cannot be added: this peer contributes to %d aggregates already"
                 .formatted(name, MAX_CONTRIBUTIONS));
       }
-      contributions.put(name, value);
+      Contribution added = new Contribution(name, value);
+      added.poll();
+      contributions.put(name, added);
     }
   }
 
@@ -152,14 +147,10 @@ public final class GossipHub implements MeshGossip {
   Map<String, Double> contributions() {
     Map<String, Double> values = new HashMap<>();
     contributions.forEach(
-        (name, supplier) -> {
-          try {
-            double value = supplier.getAsDouble();
-            if (Double.isFinite(value)) {
-              values.put(name, value);
-            }
-          } catch (RuntimeException e) {
-            LOG.warn("The application failed to return its value of '{}'", name, e);
+        (name, contribution) -> {
+          double value = contribution.poll();
+          if (Double.isFinite(value)) {
+            values.put(name, value);
           }
         });
     return values;
@@ -186,11 +177,6 @@ public final class GossipHub implements MeshGossip {
    * Tells the subscribers about a changed entry, after {@link #updateEntries} has stored the entry.
    */
   synchronized void onChanged(AppEntry entry) {
-    attached.ifPresent(there -> subscriptions.forEach(it -> it.offer(entry, executor(there))));
-  }
-
-  /** Returns a dispatcher on which listeners may block. */
-  private static Executor executor(Attached there) {
-    return there.system().dispatchers().lookup(DispatcherSelector.blocking());
+    subscriptions.forEach(it -> it.offer(entry));
   }
 }

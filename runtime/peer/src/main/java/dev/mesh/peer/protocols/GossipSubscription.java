@@ -1,5 +1,6 @@
 package dev.mesh.peer.protocols;
 
+import dev.mesh.callbacks.Lane;
 import dev.mesh.gossip.MeshGossip;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.gossip.AppEntry;
@@ -7,7 +8,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +26,7 @@ final class GossipSubscription implements MeshGossip.Subscription {
   private final MeshGossip.Listener listener;
   private final Consumer<GossipSubscription> onClose;
   private final Map<String, AppEntry> waiting = new LinkedHashMap<>();
+  private final Lane lane = Lane.serial();
   private boolean running;
   private boolean closed;
 
@@ -36,7 +37,7 @@ final class GossipSubscription implements MeshGossip.Subscription {
     this.onClose = onClose;
   }
 
-  synchronized void offer(AppEntry entry, Executor executor) {
+  synchronized void offer(AppEntry entry) {
     if (closed || !entry.key().startsWith(prefix)) {
       return;
     }
@@ -49,7 +50,7 @@ final class GossipSubscription implements MeshGossip.Subscription {
     waiting.put(entry.key(), entry);
     if (!running) {
       running = true;
-      executor.execute(this::deliver);
+      lane.execute(this::deliver);
     }
   }
 

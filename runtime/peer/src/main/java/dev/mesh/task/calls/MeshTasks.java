@@ -118,7 +118,7 @@ public final class MeshTasks implements Tasks {
 
   @Override
   public CompletionStage<Submitted> enqueue(Task task) {
-    return AwaitedTasks.following(enqueueOne(task))
+    return enqueueOne(task)
         .thenApply(
             outcome -> outcome.submitted().orElseThrow(() -> outcome.refusal().orElseThrow()));
   }
@@ -126,7 +126,7 @@ public final class MeshTasks implements Tasks {
   @Override
   public CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
-    return AwaitedTasks.following(enqueueFrom(0, tasks, outcomes)).thenApply(done -> outcomes);
+    return enqueueFrom(0, tasks, outcomes).thenApply(done -> outcomes);
   }
 
   /**

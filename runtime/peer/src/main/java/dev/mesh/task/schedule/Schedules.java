@@ -1,5 +1,7 @@
 package dev.mesh.task.schedule;
 
+import dev.mesh.callbacks.Callbacks;
+import dev.mesh.callbacks.Facade;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.service.MemoryService;
 import dev.mesh.task.InvalidTaskException;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apiguardian.api.API;
 
 /**
@@ -39,6 +42,7 @@ public final class Schedules {
   public static final int MAX_PAGE = 1000;
 
   private final ScheduleClient client;
+  private final Optional<Callbacks> callbacks;
 
   /**
    * Some schedules, in the order of their names.
@@ -51,9 +55,18 @@ public final class Schedules {
     }
   }
 
+  /** Opens the schedules for the mesh's own code: stages complete on the mesh's threads. */
   @API(status = API.Status.INTERNAL)
   public Schedules(ScheduleClient client) {
     this.client = client;
+    this.callbacks = Optional.empty();
+  }
+
+  /** Opens the schedules for the application. */
+  @API(status = API.Status.INTERNAL)
+  public Schedules(ScheduleClient client, Callbacks callbacks) {
+    this.client = client;
+    this.callbacks = Optional.of(callbacks);
   }
 
   /**
@@ -65,13 +78,18 @@ public final class Schedules {
   @Deprecated
   public Schedules(Tasks tasks, Memory memory) {
     this(
-        MemoryService.systemOf(memory)
+        MemoryService.systemOf((Memory) Facade.unwrap(memory))
             .map(ScheduleClient::get)
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
                         "the memory %s belongs to no peer; use Mesh.schedules()"
-                            .formatted(memory))));
+                            .formatted(memory))),
+        Callbacks.SHARED);
+  }
+
+  private <T> CompletionStage<T> call(Supplier<CompletionStage<T>> call) {
+    return callbacks.isPresent() ? callbacks.get().call(call) : call.get();
   }
 
   /**
@@ -90,16 +108,18 @@ public final class Schedules {
                     new InvalidTaskException(
                         "'%s' has no time in the future, up to the year 9999; choose other times"
                             .formatted(schedule.when())));
-    return client
-        .put(schedule.name(), Definitions.of(schedule), schedule.task().payload().length())
-        .thenApply(stored -> stored.nextTime().orElse(next));
+    return call(
+        () ->
+            client
+                .put(schedule.name(), Definitions.of(schedule), schedule.task().payload().length())
+                .thenApply(stored -> stored.nextTime().orElse(next)));
   }
 
   /**
    * Removes a schedule, and returns whether it existed. Runs that were already submitted continue.
    */
   public CompletionStage<Boolean> remove(String name) {
-    return client.remove(Task.checkSchedule(name));
+    return call(() -> client.remove(Task.checkSchedule(name)));
   }
 
   /**
@@ -107,12 +127,14 @@ public final class Schedules {
    * if there is no such schedule.
    */
   public CompletionStage<ScheduleStatus> pause(String name) {
-    return client.pause(Task.checkSchedule(name), true).thenApply(Definitions::statusOf);
+    return call(
+        () -> client.pause(Task.checkSchedule(name), true).thenApply(Definitions::statusOf));
   }
 
   /** Ends a pause. The schedule goes on with its next time in the future. */
   public CompletionStage<ScheduleStatus> resume(String name) {
-    return client.pause(Task.checkSchedule(name), false).thenApply(Definitions::statusOf);
+    return call(
+        () -> client.pause(Task.checkSchedule(name), false).thenApply(Definitions::statusOf));
   }
 
   /**
@@ -121,15 +143,19 @@ public final class Schedules {
    * skips the run, and with {@code NOT_FOUND} if there is no such schedule.
    */
   public CompletionStage<String> runNow(String name) {
-    return client.runNow(Task.checkSchedule(name));
+    return call(() -> client.runNow(Task.checkSchedule(name)));
   }
 
   public CompletionStage<Optional<Schedule>> get(String name) {
-    return status(name).thenApply(found -> found.map(ScheduleStatus::schedule));
+    return call(() -> read(name).thenApply(found -> found.map(ScheduleStatus::schedule)));
   }
 
   /** Returns a schedule with its next time and its last runs. */
   public CompletionStage<Optional<ScheduleStatus>> status(String name) {
+    return call(() -> read(name));
+  }
+
+  private CompletionStage<Optional<ScheduleStatus>> read(String name) {
     return client
         .read(Task.checkSchedule(name))
         .thenApply(found -> found.map(Definitions::statusOf));
@@ -146,6 +172,10 @@ public final class Schedules {
     if (limit < 1 || limit > MAX_PAGE) {
       throw new InvalidTaskException("limit %d is not in 1 to %d".formatted(limit, MAX_PAGE));
     }
+    return call(() -> readPage(after, limit));
+  }
+
+  private CompletionStage<Page> readPage(Optional<String> after, int limit) {
     return client
         .list(after.map(Task::checkSchedule).orElse(""), limit)
         .thenApply(
@@ -154,13 +184,13 @@ public final class Schedules {
 
   /** Returns all schedules in the order of their names, by reading every {@link #page}. */
   public CompletionStage<List<Schedule>> list() {
-    return listRest(new ArrayList<>());
+    return call(() -> listRest(new ArrayList<>()));
   }
 
   private CompletionStage<List<Schedule>> listRest(List<Schedule> found) {
     Optional<String> last =
         found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1).name());
-    return page(last, MAX_PAGE)
+    return readPage(last, MAX_PAGE)
         .thenCompose(
             page -> {
               page.schedules().forEach(it -> found.add(it.schedule()));

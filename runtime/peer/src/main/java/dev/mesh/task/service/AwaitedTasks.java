@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.callbacks.Callbacks;
 import dev.mesh.task.PermanentFailure;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,8 +15,6 @@ import java.util.concurrent.CompletionStage;
  * call of the run. Thread-safe.
  */
 public final class AwaitedTasks {
-  private static final ThreadLocal<AwaitedTasks> OF_THREAD = new ThreadLocal<>();
-
   /** A call that waits for a task, with the future that the handler has got. */
   private record Wait(String id, CompletableFuture<?> answer) {}
 
@@ -23,41 +22,22 @@ public final class AwaitedTasks {
 
   /** Takes the calls of this thread as the run's from now on. */
   void enter() {
-    OF_THREAD.set(this);
+    Callbacks.CONTEXT.set(this);
   }
 
   void leave() {
-    OF_THREAD.set(null);
+    Callbacks.CONTEXT.set(null);
   }
 
   /** Returns the stage for a caller that waits for the end of a task. */
   public static <T> CompletionStage<T> awaiting(String id, CompletionStage<T> end) {
-    AwaitedTasks run = OF_THREAD.get();
-    return run == null ? end : run.relay(Optional.of(id), end);
-  }
-
-  /** Returns the stage of a short call, whose callbacks may go on to wait for a task. */
-  public static <T> CompletionStage<T> following(CompletionStage<T> call) {
-    AwaitedTasks run = OF_THREAD.get();
-    return run == null ? call : run.relay(Optional.empty(), call);
-  }
-
-  private <T> CompletionStage<T> relay(Optional<String> id, CompletionStage<T> call) {
-    CompletableFuture<T> answer = call.toCompletableFuture().newIncompleteFuture();
-    Optional<Wait> wait = id.map(it -> new Wait(it, answer));
-    wait.ifPresent(this::add);
-    call.whenComplete(
-        (value, failure) -> {
-          wait.ifPresent(this::remove);
-          AwaitedTasks outer = OF_THREAD.get();
-          enter();
-          if (failure == null) {
-            answer.complete(value);
-          } else {
-            answer.completeExceptionally(failure);
-          }
-          OF_THREAD.set(outer);
-        });
+    if (!(Callbacks.CONTEXT.get() instanceof AwaitedTasks run)) {
+      return end;
+    }
+    CompletionStage<T> answer = Callbacks.SHARED.relay(end);
+    Wait wait = new Wait(id, answer.toCompletableFuture());
+    run.add(wait);
+    end.whenComplete((value, failure) -> run.remove(wait));
     return answer;
   }
 
