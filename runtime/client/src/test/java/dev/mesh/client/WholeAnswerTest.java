@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 
 /** An answer arrives whole and unchanged, or the call ends. */
 @Timeout(60)
@@ -40,7 +41,7 @@ class WholeAnswerTest {
   void aWriteWhoseAnswerStallsHasAnUnknownOutcome() {
     MeshClient client = client(BRIEF, stallAfter(200, "{\"version\":"));
     ClientException failure =
-        assertThrows(ClientException.class, () -> client.write("PUT", "/", Map.of(), new byte[1]));
+        failureOnceConnected(() -> client.write("PUT", "/", Map.of(), new byte[1]));
     assertEquals(Reason.TIMED_OUT, failure.reason());
     assertFalse(failure.outcomeKnown());
   }
@@ -48,15 +49,14 @@ class WholeAnswerTest {
   @Test
   void aReadWhoseAnswerStallsTimesOut() {
     MeshClient client = client(BRIEF, stallAfter(200, "["));
-    assertEquals(
-        Reason.TIMED_OUT, assertThrows(ClientException.class, () -> client.get("/")).reason());
+    assertEquals(Reason.TIMED_OUT, failureOnceConnected(() -> client.get("/")).reason());
   }
 
   @Test
   void aRefusalOfAStreamThatStallsTimesOut() {
     EventStream stream =
         new EventStream(client(BRIEF, stallAfter(400, "{")), "/", (event, data) -> {});
-    assertEquals(Reason.TIMED_OUT, assertThrows(ClientException.class, stream::read).reason());
+    assertEquals(Reason.TIMED_OUT, failureOnceConnected(stream::read).reason());
   }
 
   @Test
@@ -71,7 +71,7 @@ class WholeAnswerTest {
     List<String> seen = new ArrayList<>();
     EventStream stream =
         new EventStream(
-            client(Duration.ofSeconds(1), silent, next),
+            client(Duration.ofSeconds(3), silent, next),
             "/",
             (event, data) -> seen.add(data.toString()));
     assertThrows(IOException.class, stream::read);
@@ -117,6 +117,15 @@ class WholeAnswerTest {
     assertEquals(
         Reason.INVALID,
         assertThrows(ClientException.class, () -> mesh.get("default", "a\ud800")).reason());
+  }
+
+  /** Repeats a call whose brief time-out has passed before it was connected. */
+  private static ClientException failureOnceConnected(Executable call) {
+    return Stream.generate(() -> assertThrows(ClientException.class, call))
+        .limit(100)
+        .filter(failure -> failure.reason() != Reason.UNAVAILABLE)
+        .findFirst()
+        .orElseThrow();
   }
 
   /** Returns a peer that begins its answer, and leaves the connection open. */
