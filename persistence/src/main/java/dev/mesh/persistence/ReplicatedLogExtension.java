@@ -3,6 +3,7 @@ package dev.mesh.persistence;
 import dev.mesh.persistence.ReplicatedLogException.Reason;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.AbstractExtensionId;
@@ -21,6 +22,7 @@ public final class ReplicatedLogExtension implements Extension {
 
   private final CompletableFuture<Void> available = new CompletableFuture<>();
   private volatile ReplicatedLog log = new NotYet();
+  private volatile InstantSource clock = InstantSource.system();
 
   private ReplicatedLogExtension() {}
 
@@ -47,6 +49,16 @@ public final class ReplicatedLogExtension implements Extension {
   /** Returns the current log. Do not cache the result, because the log may be replaced. */
   public ReplicatedLog log() {
     return log;
+  }
+
+  /** Returns the clock for the timestamps of events and durable states. */
+  public InstantSource clock() {
+    return clock;
+  }
+
+  /** Replaces the machine's own clock. The runtime passes the clock of the mesh. */
+  public void useClock(InstantSource meshTime) {
+    clock = meshTime;
   }
 
   private static final class NotYet implements ReplicatedLog {

@@ -1,8 +1,10 @@
 package dev.mesh.persistence;
 
 import dev.mesh.protocols.GroupId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.apache.pekko.japi.Pair;
 
 /**
  * Decides which group keeps which persistence id. Pekko hashes each id to a number, called its
@@ -38,6 +40,24 @@ public final class Slices {
             groupOfSlice(minSlice, groups).value(), groupOfSlice(maxSlice, groups).value())
         .mapToObj(GroupId::new)
         .toList();
+  }
+
+  /**
+   * Returns equal ranges of slices, each as its first and its last slice.
+   *
+   * @param numberOfRanges must divide {@link #COUNT}
+   */
+  public static List<Pair<Integer, Integer>> ranges(int numberOfRanges) {
+    if (numberOfRanges < 1 || COUNT % numberOfRanges != 0) {
+      throw new IllegalArgumentException(
+          numberOfRanges + " ranges do not divide the " + COUNT + " slices evenly");
+    }
+    int size = COUNT / numberOfRanges;
+    List<Pair<Integer, Integer>> ranges = new ArrayList<>();
+    for (int min = 0; min < COUNT; min += size) {
+      ranges.add(Pair.create(min, min + size - 1));
+    }
+    return ranges;
   }
 
   private static GroupId groupOfSlice(int slice, int groups) {

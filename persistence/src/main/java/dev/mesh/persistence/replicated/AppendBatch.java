@@ -1,6 +1,8 @@
 package dev.mesh.persistence.replicated;
 
+import dev.mesh.persistence.machine.journal.EventTag;
 import dev.mesh.persistence.machine.journal.JournalCommand;
+import dev.mesh.persistence.machine.journal.StateNames;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,10 +18,14 @@ final class AppendBatch {
   /** The size of a command without its events, persistence id and writer id, rounded up. */
   private static final int OVERHEAD_BYTES = 256;
 
+  /** The size of a tag's row without the tag and the persistence id, rounded up. */
+  private static final int TAG_OVERHEAD_BYTES = 32;
+
   /** The consecutive rows of one append. */
-  record Append(String persistenceId, String writer, long firstSeqNr, List<Bytes> rows) {
+  record Append(
+      String persistenceId, String writer, long firstSeqNr, List<Bytes> rows, List<EventTag> tags) {
     JournalCommand toCommand(long epoch) {
-      return JournalCommand.Append.of(persistenceId, epoch, writer, firstSeqNr, rows);
+      return JournalCommand.Append.of(persistenceId, epoch, writer, firstSeqNr, rows, tags);
     }
   }
 
@@ -35,7 +41,7 @@ final class AppendBatch {
    */
   private int placeholders;
 
-  private int lastAppendBytes;
+  private long lastAppendBytes;
 
   AppendBatch(String persistenceId, String writer, long firstSeqNr, int maxCommandBytes) {
     this.persistenceId = persistenceId;
@@ -57,10 +63,12 @@ final class AppendBatch {
   /**
    * Adds the events of an atomic write.
    *
-   * @throws IllegalArgumentException if the events do not fit into one command
+   * @param tags the tags, with their positions in {@code events}
+   * @throws IllegalArgumentException if the events do not fit into one command, or a tag is invalid
    */
-  void add(List<Bytes> events) {
-    int size = size(events) + placeholders * size(List.of(EventRow.PLACEHOLDER));
+  void add(List<Bytes> events, List<EventTag> tags) {
+    long size =
+        weigh(tags) + size(events) + (long) placeholders * size(List.of(EventRow.PLACEHOLDER));
     if (size > maxBytes) {
       long first = nextSeqNr + placeholders;
       throw new IllegalArgumentException(
@@ -69,11 +77,16 @@ final class AppendBatch {
               .formatted(first, first + events.size() - 1, persistenceId, size, maxBytes));
     }
     if (appends.isEmpty() || lastAppendBytes + size > maxBytes) {
-      appends.add(new Append(persistenceId, writer, nextSeqNr, new ArrayList<>()));
+      appends.add(
+          new Append(persistenceId, writer, nextSeqNr, new ArrayList<>(), new ArrayList<>()));
       lastAppendBytes = 0;
     }
-    List<Bytes> rows = appends.get(appends.size() - 1).rows();
+    Append append = appends.get(appends.size() - 1);
+    List<Bytes> rows = append.rows();
     rows.addAll(Collections.nCopies(placeholders, EventRow.PLACEHOLDER));
+    for (EventTag tag : tags) {
+      append.tags().add(new EventTag(rows.size() + tag.position(), tag.name()));
+    }
     rows.addAll(events);
     lastAppendBytes += size;
     nextSeqNr += placeholders + events.size();
@@ -92,6 +105,20 @@ final class AppendBatch {
     return placeholders == 0
         ? Optional.empty()
         : Optional.of(new RejectedEvents.Range(writer, nextSeqNr, nextSeqNr + placeholders - 1));
+  }
+
+  /** Returns the bytes that tags add to the store. Each tag has a row with the persistence id. */
+  private long weigh(List<EventTag> tags) {
+    long size = 0;
+    for (EventTag tag : tags) {
+      if (StateNames.isOfState(tag.name())) {
+        throw new IllegalArgumentException(
+            "the tag '%s' begins with %s, which the mesh reserves; choose another tag"
+                .formatted(tag.name(), StateNames.PREFIX));
+      }
+      size += TAG_OVERHEAD_BYTES + EventTag.checkedLength(tag.name()) + persistenceId.length();
+    }
+    return size;
   }
 
   private static int size(List<Bytes> rows) {

@@ -6,16 +6,21 @@ import dev.mesh.persistence.machine.journal.JournalQuery.CommittedEvent;
 import dev.mesh.persistence.machine.journal.JournalQuery.EventsPage;
 import dev.mesh.persistence.machine.journal.JournalQuery.IdsPage;
 import dev.mesh.persistence.machine.journal.JournalQuery.SlicesPage;
+import dev.mesh.persistence.machine.journal.StateNames;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
+import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Reads the events of the replicated journal page by page, without fencing the actors that write
@@ -23,6 +28,9 @@ import org.apache.pekko.serialization.SerializationExtension;
  * can answer. So a page may show an older state than the previous page did. Thread-safe.
  */
 final class EventPages {
+  /** The size of a page, except in tests. */
+  static final int PAGE_BYTES = 192 * 1024;
+
   private final JournalClient client;
   private final Serialization serialization;
   private final Executor executor;
@@ -40,7 +48,10 @@ final class EventPages {
     this.pageBytes = pageBytes;
   }
 
-  /** An event with its position: its sequence number, or its commit number in a query by slices. */
+  /**
+   * An event with its position: its sequence number, or its commit number in a query by slices or
+   * tag.
+   */
   record Event(long position, PersistentRepr event) {}
 
   /**
@@ -51,9 +62,22 @@ final class EventPages {
    */
   record Page(List<Event> events, long through, long last) {}
 
-  /** Returns a log index that covers all events acknowledged before this call. */
-  CompletionStage<Long> readIndex(GroupId group) {
-    return client.readIndex(group);
+  /**
+   * Creates the stream of a current query.
+   *
+   * @param upTo gets a log index that covers all events acknowledged before the stream was run
+   */
+  <T> Source<T, NotUsed> atReadIndex(GroupId group, LongFunction<Source<T, NotUsed>> upTo) {
+    return Source.lazyCompletionStageSource(() -> client.readIndex(group).thenApply(upTo::apply))
+        .mapMaterializedValue(value -> NotUsed.notUsed());
+  }
+
+  /**
+   * Returns the stage for an application. It completes on Pekko's default dispatcher, also when it
+   * fails, so that the application's callbacks cannot hold up a replica's thread.
+   */
+  <T> CompletionStage<T> deliver(CompletionStage<T> call) {
+    return call.whenCompleteAsync((value, failure) -> {}, executor);
   }
 
   GroupId groupOf(String persistenceId) {
@@ -83,14 +107,27 @@ final class EventPages {
     return new Page(events, through, page.highestSeqNr());
   }
 
-  /** The events that a query by slices asks for. */
-  record Selection(String entityType, int minSlice, int maxSlice) {}
+  /** Reads the revision of a durable state that is stored now, by a linearizable read. */
+  CompletionStage<Page> readState(String id) {
+    return readLatest(
+        id, new JournalQuery.Replay(StateNames.stored(id), 1, Long.MAX_VALUE, pageBytes));
+  }
+
+  /** Reads one event by a linearizable read. Returns nothing if there is no such event. */
+  CompletionStage<Optional<PersistentRepr>> readEvent(String id, long seqNr) {
+    return readLatest(id, new JournalQuery.Replay(id, seqNr, seqNr, pageBytes))
+        .thenApply(page -> page.events().stream().findFirst().map(Event::event));
+  }
+
+  private CompletionStage<Page> readLatest(String id, JournalQuery.Replay query) {
+    return client
+        .readLatest(id, query)
+        .thenApplyAsync(bytes -> read(EventsPage.decode(bytes), 0), executor);
+  }
 
   /** Reads the selected events of a group whose commit numbers are greater than {@code after}. */
-  CompletionStage<Page> readSlices(GroupId group, Selection selection, long after, long atLeast) {
-    JournalQuery query =
-        new JournalQuery.Slices(
-            selection.entityType(), selection.minSlice(), selection.maxSlice(), after, pageBytes);
+  CompletionStage<Page> readSelected(GroupId group, Selection selection, long after, long atLeast) {
+    JournalQuery query = selection.toQuery(after, pageBytes);
     return client
         .query(group, atLeast, query)
         .thenApplyAsync(bytes -> read(SlicesPage.decode(bytes)), executor);

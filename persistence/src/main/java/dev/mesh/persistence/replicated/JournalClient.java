@@ -12,6 +12,7 @@ import dev.mesh.persistence.machine.journal.JournalAnswer;
 import dev.mesh.persistence.machine.journal.JournalAnswer.Status;
 import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.persistence.machine.journal.JournalQuery;
+import dev.mesh.persistence.machine.journal.StateNames;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -54,6 +55,11 @@ final class JournalClient {
     return settings.groups();
   }
 
+  /** Returns the timestamp for a write. Timestamps play no part in order or offsets. */
+  long nowMillis() {
+    return logs.clock().millis();
+  }
+
   /** Fences all earlier writers of a persistence id and returns its state. */
   CompletionStage<JournalAnswer> claim(String persistenceId) {
     return claims.inTurn(
@@ -69,10 +75,20 @@ final class JournalClient {
 
   /** Returns the state of a persistence id by a linearizable read. Fences nobody. */
   CompletionStage<JournalAnswer> state(String persistenceId) {
-    GroupId group = Slices.groupOf(persistenceId, groups());
-    return readIndex(group)
-        .thenCompose(index -> query(group, index, new JournalQuery.State(persistenceId)))
+    return readLatest(persistenceId, new JournalQuery.State(persistenceId))
         .thenApply(JournalAnswer::decode);
+  }
+
+  /** Returns the revision of a durable state by a linearizable read; 0 if none was written. */
+  CompletionStage<Long> revisionOf(String persistenceId) {
+    return readLatest(persistenceId, new JournalQuery.State(StateNames.stored(persistenceId)))
+        .thenApply(answer -> JournalAnswer.decode(answer).highestSeqNr());
+  }
+
+  /** Queries the group of a persistence id by a linearizable read. */
+  CompletionStage<Bytes> readLatest(String persistenceId, JournalQuery query) {
+    GroupId group = Slices.groupOf(persistenceId, groups());
+    return readIndex(group).thenCompose(index -> query(group, index, query));
   }
 
   /**
@@ -114,6 +130,11 @@ final class JournalClient {
   }
 
   private CompletionStage<JournalAnswer> propose(JournalCommand command) {
+    return send(command).thenApply(applied -> readAnswer(command, applied));
+  }
+
+  /** Applies a command, and leaves the claims and the check of the answer to the caller. */
+  CompletionStage<ReplicatedLog.Applied> send(JournalCommand command) {
     String id = command.persistenceId();
     Bytes encoded = command.encode();
     if (encoded.length() > maxCommandBytes()) {
@@ -128,8 +149,7 @@ final class JournalClient {
                       maxCommandBytes())));
     }
     GroupId group = Slices.groupOf(id, groups());
-    return retry(() -> logs.log().propose(group, encoded))
-        .thenApply(applied -> readAnswer(command, applied));
+    return retry(() -> logs.log().propose(group, encoded));
   }
 
   private JournalAnswer readAnswer(JournalCommand command, ReplicatedLog.Applied applied) {

@@ -7,7 +7,8 @@ import org.apiguardian.api.API;
 
 /**
  * The group has refused a change, because the writer was fenced or its sequence numbers do not
- * match the stored events. Trying again does not help: the persistent actor must stop and recover.
+ * match the stored events, or because the revision of a durable state is not the next one. Trying
+ * again does not help: the persistent actor must stop and recover.
  */
 @API(status = API.Status.STABLE)
 public final class JournalRefusedException extends MeshException {
@@ -35,7 +36,7 @@ public final class JournalRefusedException extends MeshException {
       case FENCED -> "another recovery or writer has taken over";
       case CONFLICT -> "other events have the same sequence numbers";
       case GAP -> "an earlier event or part is missing";
-      case DAMAGED -> "it was damaged on its way";
+      case DAMAGED -> "its persistence id is too long, or it was damaged on its way";
       case DONE -> throw new IllegalArgumentException("DONE is not a refusal");
     };
   }

@@ -1,5 +1,6 @@
 package dev.mesh.persistence.replicated;
 
+import dev.mesh.persistence.machine.journal.EventTag;
 import dev.mesh.persistence.machine.journal.JournalAnswer;
 import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.persistence.machine.journal.JournalQuery;
@@ -88,10 +89,16 @@ public final class ReplicatedJournal extends AsyncWriteJournal {
   private Optional<Exception> add(AtomicWrite write, AppendBatch batch) {
     try {
       List<Bytes> rows = new ArrayList<>(write.size());
+      List<EventTag> tags = new ArrayList<>();
+      long nowMillis = client.nowMillis();
       for (PersistentRepr event : CollectionConverters.asJava(write.payload())) {
-        rows.add(EventRow.of(serialized(event)));
+        if (event.payload() instanceof Tagged tagged) {
+          CollectionConverters.asJava(tagged.tags())
+              .forEach(tag -> tags.add(new EventTag(rows.size(), tag)));
+        }
+        rows.add(EventRow.of(serialized(event, nowMillis)));
       }
-      batch.add(rows);
+      batch.add(rows, tags);
       return Optional.empty();
     } catch (Exception e) { // serializers of the application can throw anything
       batch.addPlaceholders(write.size());
@@ -99,10 +106,12 @@ public final class ReplicatedJournal extends AsyncWriteJournal {
     }
   }
 
-  private byte[] serialized(PersistentRepr event) {
+  private byte[] serialized(PersistentRepr event, long nowMillis) {
     PersistentRepr stored =
         event.payload() instanceof Tagged tagged ? event.withPayload(tagged.payload()) : event;
-    return serialization.serialize(stored).get();
+    return serialization
+        .serialize(stored.timestamp() > 0 ? stored : stored.withTimestamp(nowMillis))
+        .get();
   }
 
   private CompletionStage<JournalAnswer> append(AppendBatch.Append append) {

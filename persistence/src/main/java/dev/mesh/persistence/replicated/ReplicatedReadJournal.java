@@ -4,14 +4,13 @@ import com.typesafe.config.Config;
 import dev.mesh.persistence.ReplicatedSettings;
 import dev.mesh.persistence.Slices;
 import dev.mesh.persistence.replicated.EventPages.Event;
-import dev.mesh.persistence.replicated.EventPages.Selection;
 import dev.mesh.protocols.GroupId;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.japi.Pair;
@@ -19,10 +18,14 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByPersistenceIdQuery;
+import org.apache.pekko.persistence.query.javadsl.CurrentEventsByTagQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentPersistenceIdsQuery;
 import org.apache.pekko.persistence.query.javadsl.EventsByPersistenceIdQuery;
+import org.apache.pekko.persistence.query.javadsl.EventsByTagQuery;
 import org.apache.pekko.persistence.query.typed.javadsl.CurrentEventsBySliceQuery;
+import org.apache.pekko.persistence.query.typed.javadsl.EventTimestampQuery;
 import org.apache.pekko.persistence.query.typed.javadsl.EventsBySliceQuery;
+import org.apache.pekko.persistence.query.typed.javadsl.LoadEventQuery;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apiguardian.api.API;
@@ -47,7 +50,8 @@ import scala.Option;
  *       refresh-interval}.
  * </ul>
  *
- * Deleted events are left out. If no replica answers, the stream fails with {@link
+ * An envelope's timestamp is the mesh time of the write, in milliseconds; it plays no part in order
+ * or offsets. Deleted events are left out. If no replica answers, the stream fails with {@link
  * dev.mesh.persistence.ReplicatedLogException}; run it again from the last offset, as projections
  * do.
  */
@@ -59,25 +63,30 @@ public final class ReplicatedReadJournal
         CurrentEventsByPersistenceIdQuery,
         CurrentPersistenceIdsQuery,
         EventsBySliceQuery,
-        CurrentEventsBySliceQuery {
+        CurrentEventsBySliceQuery,
+        EventsByTagQuery,
+        CurrentEventsByTagQuery,
+        EventTimestampQuery,
+        LoadEventQuery {
   /** The plugin's id. */
   public static final String IDENTIFIER = "mesh.persistence.replicated.query";
 
-  private static final int PAGE_BYTES = 192 * 1024;
   private static final int IDS_PER_PAGE = 1000;
 
   private final EventPages pages;
   private final EventStreams streams;
+  private final MergedEvents merged;
   private final int idsPerPage;
 
   ReplicatedReadJournal(ActorSystem system, Config config) {
-    this(system, ReplicatedSettings.refreshInterval(config), PAGE_BYTES, IDS_PER_PAGE);
+    this(system, ReplicatedSettings.refreshInterval(config), EventPages.PAGE_BYTES, IDS_PER_PAGE);
   }
 
   ReplicatedReadJournal(
       ActorSystem system, Duration refreshInterval, int pageBytes, int idsPerPage) {
     this.pages = new EventPages(system, pageBytes);
     this.streams = new EventStreams(system, refreshInterval);
+    this.merged = new MergedEvents(pages, streams);
     this.idsPerPage = idsPerPage;
   }
 
@@ -100,7 +109,8 @@ public final class ReplicatedReadJournal
   public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
       String persistenceId, long fromSequenceNr, long toSequenceNr) {
     GroupId group = pages.groupOf(persistenceId);
-    return current(
+    return pages
+        .atReadIndex(
             group,
             index ->
                 streams.current(
@@ -115,9 +125,12 @@ public final class ReplicatedReadJournal
   }
 
   private static EventEnvelope envelope(Event found) {
-    PersistentRepr event = found.event();
+    return envelope(Offset.sequence(found.position()), found.event());
+  }
+
+  private static EventEnvelope envelope(Offset offset, PersistentRepr event) {
     return new EventEnvelope(
-        Offset.sequence(event.sequenceNr()),
+        offset,
         event.persistenceId(),
         event.sequenceNr(),
         event.payload(),
@@ -129,7 +142,7 @@ public final class ReplicatedReadJournal
   @Override
   public Source<String, NotUsed> currentPersistenceIds() {
     return Source.from(pages.groupsOf(0, Slices.COUNT - 1))
-        .flatMapConcat(group -> current(group, index -> ids(group, index)));
+        .flatMapConcat(group -> pages.atReadIndex(group, index -> ids(group, index)));
   }
 
   private Source<String, NotUsed> ids(GroupId group, long index) {
@@ -158,68 +171,81 @@ public final class ReplicatedReadJournal
   public <E>
       Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
           String entityType, int minSlice, int maxSlice, Offset offset) {
-    SliceOffset start = SliceOffset.of(offset);
-    Selection selection = selection(entityType, minSlice, maxSlice);
-    return merged(
-        start,
-        selection,
-        group ->
-            streams.live(
-                start.of(group),
-                Long.MAX_VALUE,
-                after -> pages.readSlices(group, selection, after, 0)));
+    return merged
+        .live(new Selection.BySlices(entityType, minSlice, maxSlice), offset)
+        .map(found -> typedEnvelope(found.offset(), found.event()));
   }
 
   @Override
   public <E>
       Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlices(String entityType, int minSlice, int maxSlice, Offset offset) {
-    SliceOffset start = SliceOffset.of(offset);
-    Selection selection = selection(entityType, minSlice, maxSlice);
-    return merged(
-        start,
-        selection,
-        group ->
-            current(
-                group,
-                index ->
-                    streams.current(
-                        start.of(group),
-                        Long.MAX_VALUE,
-                        after -> pages.readSlices(group, selection, after, index))));
+    return merged
+        .current(new Selection.BySlices(entityType, minSlice, maxSlice), offset)
+        .map(found -> typedEnvelope(found.offset(), found.event()));
   }
 
-  private static Selection selection(String entityType, int minSlice, int maxSlice) {
-    if (minSlice < 0 || minSlice > maxSlice || maxSlice >= Slices.COUNT) {
-      throw new IllegalArgumentException(
-          "slices %d to %d are not a range within 0 to %d"
-              .formatted(minSlice, maxSlice, Slices.COUNT - 1));
-    }
-    return new Selection(entityType, minSlice, maxSlice);
+  /**
+   * Returns the present and future events with a tag. Order and offsets are those of {@link
+   * #eventsBySlices}.
+   *
+   * @throws IllegalArgumentException if the offset is from another journal or the tag is too long
+   */
+  @Override
+  public Source<EventEnvelope, NotUsed> eventsByTag(String tag, Offset offset) {
+    return merged
+        .live(new Selection.ByTag(tag), offset)
+        .map(found -> envelope(found.offset(), found.event()));
   }
 
-  private record OfGroup(GroupId group, Event event) {}
+  @Override
+  public Source<EventEnvelope, NotUsed> currentEventsByTag(String tag, Offset offset) {
+    return merged
+        .current(new Selection.ByTag(tag), offset)
+        .map(found -> envelope(found.offset(), found.event()));
+  }
 
-  private <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> merged(
-      SliceOffset start,
-      Selection selection,
-      java.util.function.Function<GroupId, Source<Event, NotUsed>> eventsOf) {
-    Source<OfGroup, NotUsed> all = Source.empty();
-    for (GroupId group : pages.groupsOf(selection.minSlice(), selection.maxSlice())) {
-      all = all.merge(eventsOf.apply(group).map(event -> new OfGroup(group, event)));
-    }
-    return all.statefulMap(
-        () -> start,
-        (at, next) -> {
-          SliceOffset offset = at.with(next.group(), next.event().position());
-          return Pair.create(offset, envelope(offset, next.event().event()));
-        },
-        last -> Optional.empty());
+  /**
+   * Returns when an event was written. Returns nothing if there is no such event, or if a release
+   * that stored no timestamps has written the event.
+   */
+  @Override
+  public CompletionStage<Optional<Instant>> timestampOf(String persistenceId, long sequenceNr) {
+    return pages.deliver(
+        pages
+            .readEvent(persistenceId, sequenceNr)
+            .thenApply(
+                found ->
+                    found
+                        .map(PersistentRepr::timestamp)
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli)));
+  }
+
+  /**
+   * Returns one event. Its offset is its sequence number, as in {@link #eventsByPersistenceId}. The
+   * stage fails with {@link NoSuchElementException} if there is no such event.
+   */
+  @Override
+  public <E>
+      CompletionStage<org.apache.pekko.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
+          String persistenceId, long sequenceNr) {
+    return pages.deliver(
+        pages
+            .readEvent(persistenceId, sequenceNr)
+            .thenApply(found -> found.orElseThrow(() -> missing(persistenceId, sequenceNr)))
+            .thenApply(event -> typedEnvelope(Offset.sequence(sequenceNr), event)));
+  }
+
+  private static NoSuchElementException missing(String persistenceId, long sequenceNr) {
+    return new NoSuchElementException(
+        "'%s' has no event %d; it was deleted or never written"
+            .formatted(persistenceId, sequenceNr));
   }
 
   @SuppressWarnings("unchecked") // the caller knows the event type of the entity type
-  private static <E> org.apache.pekko.persistence.query.typed.EventEnvelope<E> envelope(
-      SliceOffset offset, PersistentRepr event) {
+  private static <E> org.apache.pekko.persistence.query.typed.EventEnvelope<E> typedEnvelope(
+      Offset offset, PersistentRepr event) {
     return new org.apache.pekko.persistence.query.typed.EventEnvelope<>(
         offset,
         event.persistenceId(),
@@ -229,18 +255,6 @@ public final class ReplicatedReadJournal
         event.metadata(),
         PersistenceId.extractEntityType(event.persistenceId()),
         Slices.sliceOf(event.persistenceId()));
-  }
-
-  /**
-   * Creates a stream for a current query. The stream includes everything that the group
-   * acknowledged before the stream was run.
-   */
-  private <T> Source<T, NotUsed> current(
-      GroupId group, java.util.function.LongFunction<Source<T, NotUsed>> upTo) {
-    Supplier<CompletionStage<Source<T, NotUsed>>> begin =
-        () -> pages.readIndex(group).thenApply(upTo::apply);
-    return Source.lazyCompletionStageSource(begin::get)
-        .mapMaterializedValue(value -> NotUsed.notUsed());
   }
 
   @Override
@@ -256,15 +270,6 @@ public final class ReplicatedReadJournal
    */
   @Override
   public List<Pair<Integer, Integer>> sliceRanges(int numberOfRanges) {
-    if (numberOfRanges < 1 || Slices.COUNT % numberOfRanges != 0) {
-      throw new IllegalArgumentException(
-          numberOfRanges + " ranges do not divide the " + Slices.COUNT + " slices evenly");
-    }
-    int size = Slices.COUNT / numberOfRanges;
-    List<Pair<Integer, Integer>> ranges = new ArrayList<>();
-    for (int min = 0; min < Slices.COUNT; min += size) {
-      ranges.add(Pair.create(min, min + size - 1));
-    }
-    return ranges;
+    return Slices.ranges(numberOfRanges);
   }
 }

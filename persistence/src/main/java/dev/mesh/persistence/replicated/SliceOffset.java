@@ -11,9 +11,9 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apiguardian.api.API;
 
 /**
- * The offset of a query by slices: for each group, the commit number of the last event seen. Groups
- * number their events in the order of commits, and all replicas use the same numbers. So an offset
- * means the same at every peer, and no clock is involved.
+ * The offset of a query by slices or by tag: for each group, the commit number of the last event
+ * seen. Groups number their events in the order of commits, and all replicas use the same numbers.
+ * So an offset means the same at every peer, and no clock is involved.
  *
  * <p>As text an offset looks like {@code 3:1207,4:88}, which means event 1207 of group 3 and event
  * 88 of group 4. Immutable.
@@ -25,7 +25,7 @@ public final class SliceOffset extends Offset {
 
   private final SortedMap<Integer, Long> numbers;
 
-  private SliceOffset(SortedMap<Integer, Long> numbers) {
+  SliceOffset(SortedMap<Integer, Long> numbers) {
     this.numbers = numbers;
   }
 
@@ -73,6 +73,11 @@ public final class SliceOffset extends Offset {
   /** Returns the commit number of the last event seen from a group, or 0 if none was seen. */
   public long of(GroupId group) {
     return numbers.getOrDefault(group.value(), 0L);
+  }
+
+  /** Returns the commit numbers by group. */
+  SortedMap<Integer, Long> numbers() {
+    return Collections.unmodifiableSortedMap(numbers);
   }
 
   SliceOffset with(GroupId group, long number) {

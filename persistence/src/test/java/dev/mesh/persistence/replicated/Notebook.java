@@ -3,7 +3,10 @@ package dev.mesh.persistence.replicated;
 import dev.mesh.persistence.serialization.CborEvent;
 import dev.mesh.protocols.heartbeat.FailureDetector.Effect;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.persistence.typed.PersistenceId;
@@ -12,10 +15,14 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 
-/** An event-sourced actor that stores lines, saves snapshots and deletes old events. */
+/**
+ * An event-sourced actor that stores lines, tags them with their words, saves snapshots and deletes
+ * old events.
+ */
 public final class Notebook
     extends EventSourcedBehavior<Notebook.Command, Notebook.Line, Notebook.Lines> {
   public static final int SNAPSHOT_EVERY = 10;
+  private static final int LONGEST_TAG = 20;
 
   public sealed interface Command {}
 
@@ -64,6 +71,13 @@ public final class Notebook
   @Override
   public EventHandler<Lines, Line> eventHandler() {
     return newEventHandlerBuilder().forAnyState().onAnyEvent(Lines::with);
+  }
+
+  @Override
+  public Set<String> tagsFor(Line line) {
+    return Arrays.stream(line.text().split(" "))
+        .filter(word -> word.length() <= LONGEST_TAG)
+        .collect(Collectors.toSet());
   }
 
   @Override

@@ -2,22 +2,27 @@ package dev.mesh.persistence.replicated;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.persistence.ReplicatedLog;
-import dev.mesh.persistence.ReplicatedLog.Applied;
 import dev.mesh.persistence.ReplicatedLogExtension;
-import dev.mesh.persistence.machine.journal.LocalGroup;
+import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.GroupId;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -26,6 +31,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
@@ -64,39 +70,18 @@ class ReplicatedReadJournalTest {
   private final ReplicatedReadJournal journal =
       new ReplicatedReadJournal(
           Adapter.toClassic(kit.system()), Duration.ofMillis(100), PAGE_BYTES, IDS_PER_PAGE);
-  private Map<GroupId, LocalGroup> groups;
+  private TwoGroups groups;
 
   @BeforeEach
   void start() {
-    groups =
-        Map.of(
-            new GroupId(1), new LocalGroup(folder.resolve("1")),
-            new GroupId(2), new LocalGroup(folder.resolve("2")));
-    ReplicatedLogExtension.get(kit.system()).register(new Groups());
+    groups = new TwoGroups(folder);
+    ReplicatedLogExtension.get(kit.system()).register(groups);
   }
 
   @AfterEach
   void stop() {
     kit.shutdownTestKit();
-    groups.values().forEach(LocalGroup::close);
-  }
-
-  /** Forwards each call to the log of its group. */
-  private final class Groups implements ReplicatedLog {
-    @Override
-    public CompletionStage<Applied> propose(GroupId group, Bytes command) {
-      return groups.get(group).log.propose(group, command);
-    }
-
-    @Override
-    public CompletionStage<Long> readIndex(GroupId group) {
-      return groups.get(group).log.readIndex(group);
-    }
-
-    @Override
-    public CompletionStage<Bytes> query(GroupId group, long atLeast, Bytes query) {
-      return groups.get(group).log.query(group, atLeast, query);
-    }
+    groups.close();
   }
 
   private void write(ActorRef<Notebook.Command> to, String... lines) {
@@ -242,6 +227,7 @@ class ReplicatedReadJournalTest {
             () -> {
               List<String> left =
                   texts(all(journal.currentEventsByPersistenceId(IDS.get(0), 0, Long.MAX_VALUE)));
+              assertEquals(left, texts(all(journal.currentEventsByTag("line", Offset.noOffset()))));
               assertEquals(written - 2 * Notebook.SNAPSHOT_EVERY, left.size());
               assertEquals(
                   left,
@@ -251,6 +237,65 @@ class ReplicatedReadJournalTest {
                               "Notebook", 0, 1023, Offset.noOffset())
                           .map(event -> event.event().text())));
             });
+  }
+
+  @Test
+  void aQueryByTagCanContinueFromAnyOffset() {
+    writeAll();
+    List<EventEnvelope> events = all(journal.currentEventsByTag("2", Offset.noOffset()));
+    assertEquals(IDS.stream().map(id -> id + " 2").toList(), sorted(events));
+    for (int i = 0; i < events.size(); i++) {
+      assertEquals(
+          sorted(events.subList(i + 1, events.size())),
+          sorted(all(journal.currentEventsByTag("2", events.get(i).offset()))));
+    }
+    String id = IDS.get(1);
+    assertEquals(
+        List.of(id + " 1", id + " 2", id + " 3"),
+        texts(all(journal.currentEventsByTag(id, Offset.noOffset()))));
+    assertEquals(List.of(), all(journal.currentEventsByTag("Notebook", Offset.noOffset())));
+  }
+
+  private static List<String> sorted(List<EventEnvelope> envelopes) {
+    return texts(envelopes).stream().sorted().toList();
+  }
+
+  @Test
+  void findsAnEventAndItsTimestamp() {
+    Instant written = Instant.parse("2030-01-02T03:04:05.678Z");
+    ReplicatedLogExtension.get(kit.system()).useClock(InstantSource.fixed(written));
+    String id = IDS.get(0);
+    write(kit.spawn(Notebook.create(id)), "first", "second");
+
+    var loaded = result(journal.<Notebook.Line>loadEnvelope(id, 2));
+    assertEquals("second", loaded.event().text());
+    assertEquals(written.toEpochMilli(), loaded.timestamp());
+    assertEquals(
+        written.toEpochMilli(),
+        all(journal.currentEventsByPersistenceId(id, 1, 1)).get(0).timestamp());
+    assertEquals(Optional.of(written), result(journal.timestampOf(id, 1)));
+    for (long missing : new long[] {-1, 0, 3, Long.MAX_VALUE}) {
+      assertEquals(Optional.empty(), result(journal.timestampOf(id, missing)));
+    }
+    assertInstanceOf(
+        NoSuchElementException.class,
+        assertThrows(CompletionException.class, () -> result(journal.loadEnvelope(id, 3)))
+            .getCause());
+  }
+
+  @Test
+  void readsAnEventThatWasStoredWithoutATimestamp() {
+    String id = IDS.get(0);
+    PersistentRepr old =
+        PersistentRepr.apply(new Notebook.Line("old"), 1, id, "", false, null, "w");
+    Bytes row = EventRow.of(SerializationExtension.get(kit.system()).serialize(old).get());
+    result(
+        new JournalClient(Adapter.toClassic(kit.system()))
+            .change(
+                id, epoch -> JournalCommand.Append.of(id, epoch, "w", 1, List.of(row), List.of())));
+
+    assertEquals(0, result(journal.loadEnvelope(id, 1)).timestamp());
+    assertEquals(Optional.empty(), result(journal.timestampOf(id, 1)));
   }
 
   @Test
@@ -265,6 +310,11 @@ class ReplicatedReadJournalTest {
                 serialization.findSerializerFor(offset).identifier(),
                 "1")
             .get());
+    assertEquals(
+        offset, serialization.deserialize(Bytes.utf8("1:1207,2:88").toArray(), 7302, "1").get());
+    byte[] whole = serialization.serialize(SliceOffset.parse("1:1207")).get();
+    assertTrue(
+        serialization.deserialize(Arrays.copyOf(whole, whole.length - 1), 7302, "1").isFailure());
     assertEquals(SliceOffset.START, SliceOffset.parse(""));
     assertThrows(IllegalArgumentException.class, () -> SliceOffset.parse("12"));
     assertThrows(

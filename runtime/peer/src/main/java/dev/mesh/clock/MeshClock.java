@@ -1,5 +1,6 @@
 package dev.mesh.clock;
 
+import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.clock.MeshTime;
 import dev.mesh.protocols.clock.OwnClocks;
 import java.time.Instant;
@@ -87,7 +88,9 @@ public final class MeshClock implements InstantSource, Extension {
   private static final class Id extends AbstractExtensionId<MeshClock> {
     @Override
     public MeshClock createExtension(ExtendedActorSystem system) {
-      return new MeshClock();
+      MeshClock clock = new MeshClock();
+      ReplicatedLogExtension.get(system).useClock(clock); // for the timestamps of events
+      return clock;
     }
   }
 }

@@ -20,10 +20,10 @@ final class ActorState {
    */
   long epoch;
 
-  /** The nonce of the last claim. */
+  /** The nonce of the last claim, or of the last write of a durable state. */
   UUID nonce = NONE;
 
-  /** The nonce of the claim before the last one. */
+  /** The nonce before the last one. */
   UUID previousNonce = NONE;
 
   /** The actor incarnation that has written in this epoch; empty if none has. */

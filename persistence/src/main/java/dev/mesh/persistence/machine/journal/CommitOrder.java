@@ -7,16 +7,17 @@ import dev.mesh.persistence.machine.WriteBackCache;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.util.List;
 
 /**
  * The events of a group in the order in which they were committed, for Pekko's {@code
- * eventsBySlices} queries. Each event has a commit number, counted from 1 in its group. The numbers
- * are the same at every replica and are never used again.
+ * eventsBySlices} and {@code eventsByTag} queries. Each event has a commit number, counted from 1
+ * in its group. The numbers are the same at every replica and are never used again.
  *
  * <p>The events of one append are called a run. The events of a run have consecutive commit
  * numbers. Each run is stored in two rows: the key of one row contains the commit number of the
- * run's last event, and the key of the other contains the persistence id. Used by the machine's
- * thread.
+ * run's last event, and the key of the other contains the persistence id. Each tag of an event adds
+ * a row, whose key contains the tag and the event's commit number. Used by the machine's thread.
  */
 final class CommitOrder {
   /**
@@ -39,8 +40,34 @@ final class CommitOrder {
       return new Run(id, firstSeqNr, JournalKeys.lastNumberOf(key) - count + 1, count);
     }
 
+    static Bytes encode(String persistenceId, long firstSeqNr, int count) {
+      return new BinaryWriter(32 + persistenceId.length())
+          .text(persistenceId)
+          .i64(firstSeqNr)
+          .i32(count)
+          .done();
+    }
+
     long lastNumber() {
       return firstNumber + count - 1;
+    }
+  }
+
+  /** The row of a run under its persistence id. It leads to all other rows of the run. */
+  private record Numbers(long firstNumber, int count, List<EventTag> tags) {
+    static Numbers decode(Bytes value) {
+      BinaryReader in = new BinaryReader(value);
+      return new Numbers(
+          in.i64(), in.i32(), in.hasMore() ? in.list(EventTag::readFrom) : List.of());
+    }
+
+    Bytes encode() {
+      BinaryWriter out = new BinaryWriter(Long.BYTES + Integer.BYTES).i64(firstNumber).i32(count);
+      return (tags.isEmpty() ? out : out.list(tags, EventTag::writeTo)).done();
+    }
+
+    byte[] keyOf(EventTag tag) {
+      return JournalKeys.tagged(tag.name(), firstNumber + tag.position());
     }
   }
 
@@ -63,25 +90,25 @@ final class CommitOrder {
     return stored == null ? 0 : new BinaryReader(stored).i64();
   }
 
-  /** Gives the events of an append their commit numbers. */
-  void append(String persistenceId, long firstSeqNr, int count, GroupChanges changes) {
+  /** Gives the events of an append their commit numbers, and lists them under their tags. */
+  void append(
+      String persistenceId, long firstSeqNr, int count, List<EventTag> tags, GroupChanges changes) {
     if (last == NOT_LOADED) {
       last = decodeLast(store.get(JournalKeys.lastCommitted()));
     }
-    long firstNumber = last + 1;
+    Numbers numbers = new Numbers(last + 1, count, tags);
     last += count;
     changed = true;
-    changes.put(
-        JournalKeys.committed(last),
-        new BinaryWriter(32 + persistenceId.length())
-            .text(persistenceId)
-            .i64(firstSeqNr)
-            .i32(count)
-            .done());
-    runs.put(
-        JournalKeys.run(persistenceId, firstSeqNr),
-        new BinaryWriter(Long.BYTES + Integer.BYTES).i64(firstNumber).i32(count).done(),
-        changes);
+    changes.put(JournalKeys.committed(last), Run.encode(persistenceId, firstSeqNr, count));
+    runs.put(JournalKeys.run(persistenceId, firstSeqNr), numbers.encode(), changes);
+    for (EventTag tag : tags) {
+      changes.put(numbers.keyOf(tag), Run.encode(persistenceId, firstSeqNr + tag.position(), 1));
+    }
+  }
+
+  /** Returns the tags of a run that is not deleted. */
+  List<EventTag> tagsOf(String persistenceId, long firstSeqNr) {
+    return Numbers.decode(runs.get(JournalKeys.run(persistenceId, firstSeqNr))).tags();
   }
 
   /**
@@ -94,15 +121,14 @@ final class CommitOrder {
     long first = firstRun;
     for (int deleted = 0; deleted < MAX_RUNS_DELETED && first <= toSeqNr; deleted++) {
       byte[] key = JournalKeys.run(persistenceId, first);
-      BinaryReader in = new BinaryReader(runs.get(key));
-      long firstNumber = in.i64();
-      int count = in.i32();
-      if (first + count - 1 > toSeqNr) {
+      Numbers run = Numbers.decode(runs.get(key));
+      if (first + run.count() - 1 > toSeqNr) {
         return first;
       }
-      changes.delete(JournalKeys.committed(firstNumber + count - 1));
+      changes.delete(JournalKeys.committed(run.firstNumber() + run.count() - 1));
+      run.tags().forEach(tag -> changes.delete(run.keyOf(tag)));
       runs.delete(key, changes);
-      first += count;
+      first += run.count();
     }
     return first;
   }

@@ -27,7 +27,7 @@ public record JournalAnswer(Status status, long epoch, long highestSeqNr, long d
     CONFLICT,
     /** An earlier event or snapshot part is missing. */
     GAP,
-    /** A checksum is wrong, an append has no events, or the persistence id is too long. */
+    /** A checksum is wrong, an append has no events, or a persistence id or tag is too long. */
     DAMAGED
   }
 

@@ -8,6 +8,7 @@ import dev.mesh.protocols.UnreadableCommandException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
@@ -70,6 +71,7 @@ public sealed interface JournalCommand {
    * @param firstSeqNr the sequence number of the first event; the others follow without a gap
    * @param checksum see {@link #checksumOf}
    * @param events at least one
+   * @param tags the tags of these events
    */
   record Append(
       String persistenceId,
@@ -77,13 +79,31 @@ public sealed interface JournalCommand {
       String writer,
       long firstSeqNr,
       int checksum,
-      List<Bytes> events)
+      List<Bytes> events,
+      List<EventTag> tags)
       implements JournalCommand {
     static final int KIND = 2;
 
+    /** The kind of an append with tags, which follow the events. */
+    static final int TAGGED_KIND = 7;
+
+    public Append {
+      for (EventTag tag : tags) {
+        if (tag.position() < 0 || tag.position() >= events.size()) {
+          throw new MalformedException(
+              "an append of %d events has no event %d".formatted(events.size(), tag.position()));
+        }
+      }
+    }
+
     public static Append of(
-        String persistenceId, long epoch, String writer, long firstSeqNr, List<Bytes> events) {
-      return new Append(persistenceId, epoch, writer, firstSeqNr, checksumOf(events), events);
+        String persistenceId,
+        long epoch,
+        String writer,
+        long firstSeqNr,
+        List<Bytes> events,
+        List<EventTag> tags) {
+      return new Append(persistenceId, epoch, writer, firstSeqNr, checksumOf(events), events, tags);
     }
 
     /** Returns the CRC-32C of the events and their lengths. */
@@ -103,14 +123,46 @@ public sealed interface JournalCommand {
       for (Bytes event : events) {
         size += Integer.BYTES + event.length();
       }
+      for (EventTag tag : tags) {
+        size += 2 * Integer.BYTES + tag.name().length();
+      }
       return size;
     }
 
     @Override
     public void writeTo(BinaryWriter out) {
-      out.u8(KIND).text(persistenceId).i64(epoch).text(writer).i64(firstSeqNr).i32(checksum);
+      out.u8(tags.isEmpty() ? KIND : TAGGED_KIND);
+      out.text(persistenceId).i64(epoch).text(writer).i64(firstSeqNr).i32(checksum);
       out.i32(events.size());
       events.forEach(out::bytes);
+      if (!tags.isEmpty()) {
+        out.list(tags, EventTag::writeTo);
+      }
+    }
+  }
+
+  /**
+   * Replaces a durable state with its next revision, see {@link StateNames}. The names in this
+   * command have no prefix.
+   *
+   * @param revision the new revision; it must be the stored revision plus 1
+   * @param nonce identifies the write; a retry of the write has the same nonce
+   * @param row the new state, or the mark of a deleted state
+   * @param tag the new tag, or "" for no tag; if absent, the state keeps its tag
+   */
+  record ReplaceState(
+      String persistenceId, long revision, UUID nonce, Bytes row, Optional<String> tag)
+      implements JournalCommand {
+    static final int KIND = 8;
+
+    @Override
+    public int size() {
+      return JournalCommand.super.size() + row.length();
+    }
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(persistenceId).i64(revision).uuid(nonce).bytes(row).optionalText(tag);
     }
   }
 
@@ -207,9 +259,17 @@ public sealed interface JournalCommand {
       return new Claim(in.text(), in.uuid(), in.i64());
     } else if (kind == Claim.UNCONDITIONAL_KIND) {
       return new Claim(in.text(), in.uuid(), Claim.ANY_EPOCH);
-    } else if (kind == Append.KIND) {
+    } else if (kind == Append.KIND || kind == Append.TAGGED_KIND) {
       return new Append(
-          in.text(), in.i64(), in.text(), in.i64(), in.i32(), in.list(BinaryReader::bytes));
+          in.text(),
+          in.i64(),
+          in.text(),
+          in.i64(),
+          in.i32(),
+          in.list(BinaryReader::bytes),
+          kind == Append.KIND ? List.of() : in.list(EventTag::readFrom));
+    } else if (kind == ReplaceState.KIND) {
+      return new ReplaceState(in.text(), in.i64(), in.uuid(), in.bytes(), in.optionalText());
     } else if (kind == DeleteTo.KIND) {
       return new DeleteTo(in.text(), in.i64(), in.i64());
     } else if (kind == SaveSnapshotPart.KIND) {

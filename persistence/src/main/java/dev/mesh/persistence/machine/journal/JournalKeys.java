@@ -17,11 +17,12 @@ import java.util.UUID;
  *   <li>{@code 5}, id, first sequence number: a run of the {@link CommitOrder}
  *   <li>{@code 6}, commit number of the run's last event: the same run
  *   <li>{@code 7}: the last commit number
+ *   <li>{@code 8}, tag, commit number: the event with this tag, as a run of one event
  * </ul>
  *
- * In keys of kinds 2 to 5, the persistence id is prefixed with its length (2 bytes). Sequence
- * numbers and commit numbers take 8 bytes, save ids 16 bytes, and part numbers 4 bytes. {@code
- * GroupKeys} says where a group's rows are in the peer's store.
+ * In keys of kinds 2 to 5 and 8, the persistence id or tag is prefixed with its length (2 bytes).
+ * Sequence numbers and commit numbers take 8 bytes, save ids 16 bytes, and part numbers 4 bytes.
+ * {@code GroupKeys} says where a group's rows are in the peer's store.
  */
 final class JournalKeys {
   private static final byte ACTOR = 1;
@@ -31,8 +32,11 @@ final class JournalKeys {
   private static final byte RUN = 5;
   private static final byte COMMITTED = 6;
   private static final byte LAST_COMMITTED = 7;
+  private static final byte TAGGED = 8;
 
-  private static final int MAX_ID_BYTES = 0xFFFF;
+  /** The longest persistence id or tag. */
+  static final int MAX_NAME_BYTES = 0xFFFF;
+
   private static final UUID LOWEST = new UUID(0, 0);
 
   private JournalKeys() {}
@@ -68,12 +72,14 @@ final class JournalKeys {
     return ByteBuffer.allocate(1 + Long.BYTES).put(COMMITTED).putLong(lastNumber).array();
   }
 
-  static byte[] committedEnd() {
-    return new byte[] {COMMITTED + 1};
+  /** Returns the key under which a tag lists the event with this commit number. */
+  static byte[] tagged(String tag, long number) {
+    return numbered(TAGGED, tag, number, 0).array();
   }
 
-  static long lastNumberOf(byte[] committedKey) {
-    return ByteBuffer.wrap(committedKey).getLong(1);
+  /** Returns the commit number in a key from {@link #committed} or {@link #tagged}. */
+  static long lastNumberOf(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
 
   static byte[] lastCommitted() {
@@ -120,8 +126,8 @@ final class JournalKeys {
 
   private static byte[] utf8(String persistenceId) {
     byte[] id = persistenceId.getBytes(StandardCharsets.UTF_8);
-    if (id.length > MAX_ID_BYTES) {
-      throw new NameTooLongException("a persistence id", id.length, MAX_ID_BYTES);
+    if (id.length > MAX_NAME_BYTES) {
+      throw new NameTooLongException("a persistence id", id.length, MAX_NAME_BYTES);
     }
     return id;
   }

@@ -6,14 +6,16 @@ import dev.mesh.persistence.machine.MachinePart;
 import dev.mesh.persistence.machine.NameTooLongException;
 import dev.mesh.persistence.machine.journal.JournalAnswer.Status;
 import dev.mesh.protocols.Bytes;
+import java.util.List;
 
 /**
- * Applies the commands of the journal, which holds the events and snapshots of one group's
- * persistent actors.
+ * Applies the commands of the journal, which holds the events, snapshots and durable states of one
+ * group's persistent actors.
  *
  * <ul>
  *   <li>Which writer is fenced: {@link #claim}.
  *   <li>When events are accepted: {@link #append}.
+ *   <li>When a durable state is replaced: {@link #replaceState}.
  *   <li>How a snapshot is saved in parts: {@link #saveSnapshotPart}.
  *   <li>Where events and snapshots are stored: {@link JournalKeys}.
  *   <li>How replays and queries are answered: {@link JournalQueries}.
@@ -87,6 +89,10 @@ public final class JournalMachine implements MachinePart {
     if (command instanceof JournalCommand.Append it && it.events().isEmpty()) {
       return DAMAGED;
     }
+    if (command instanceof JournalCommand.ReplaceState it) {
+      ActorState state = actors.get(StateNames.stored(it.persistenceId()));
+      return state.answer(replaceState(it, state, changes));
+    }
     ActorState actor = actors.get(command.persistenceId());
     if (command instanceof JournalCommand.Claim it) {
       return actor.answer(claim(it, actor));
@@ -150,18 +156,59 @@ public final class JournalMachine implements MachinePart {
               && append.checksum() == actor.lastChecksum;
       return repeated ? Status.DONE : Status.CONFLICT;
     }
+    append.tags().forEach(tag -> EventTag.checkedLength(tag.name()));
     String id = append.persistenceId();
     long seqNr = append.firstSeqNr();
     for (Bytes event : append.events()) {
       changes.put(JournalKeys.event(id, seqNr++), event);
     }
-    order.append(id, append.firstSeqNr(), append.events().size(), changes);
+    order.append(id, append.firstSeqNr(), append.events().size(), append.tags(), changes);
     actor.writer = append.writer();
     actor.highestSeqNr = last;
     actor.lastFirstSeqNr = append.firstSeqNr();
     actor.lastChecksum = append.checksum();
     actors.markChanged(id);
     return Status.DONE;
+  }
+
+  /**
+   * Stores the next revision of a durable state, and deletes the previous revision. The check of
+   * the revision keeps two writers apart, so states need no epochs. A repetition of one of the last
+   * two writes changes nothing.
+   */
+  private Status replaceState(
+      JournalCommand.ReplaceState replace, ActorState state, GroupChanges changes) {
+    if (replace.nonce().equals(state.nonce) || replace.nonce().equals(state.previousNonce)) {
+      return Status.DONE;
+    }
+    long previous = state.highestSeqNr;
+    if (replace.revision() != previous + 1) {
+      return replace.revision() <= previous ? Status.CONFLICT : Status.GAP;
+    }
+    String id = StateNames.stored(replace.persistenceId());
+    List<EventTag> tags =
+        replace
+            .tag()
+            .map(JournalMachine::tagsOfState)
+            .orElseGet(() -> previous == 0 ? List.of() : order.tagsOf(id, previous));
+    if (previous > 0) {
+      changes.delete(JournalKeys.event(id, previous));
+      state.firstRun = order.delete(id, previous, previous, changes);
+    }
+    changes.put(JournalKeys.event(id, replace.revision()), replace.row());
+    order.append(id, replace.revision(), 1, tags, changes);
+    state.deletedTo = previous;
+    state.highestSeqNr = replace.revision();
+    state.previousNonce = state.nonce;
+    state.nonce = replace.nonce();
+    actors.markChanged(id);
+    return Status.DONE;
+  }
+
+  private static List<EventTag> tagsOfState(String tag) {
+    String stored = StateNames.stored(tag);
+    EventTag.checkedLength(stored);
+    return tag.isEmpty() ? List.of() : List.of(new EventTag(0, stored));
   }
 
   private Status deleteTo(JournalCommand.DeleteTo delete, ActorState actor, GroupChanges changes) {

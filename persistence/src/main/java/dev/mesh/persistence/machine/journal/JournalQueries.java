@@ -40,7 +40,13 @@ final class JournalQueries {
       } else if (query instanceof JournalQuery.PersistenceIds it) {
         return ids(view, it).encode();
       } else if (query instanceof JournalQuery.Slices it) {
-        return new SlicesScan(view, it).page().encode();
+        return new SlicesScan(view, it.after(), it.maxBytes(), it::matches)
+            .page(JournalKeys::committed)
+            .encode();
+      } else if (query instanceof JournalQuery.Tagged it) {
+        return new SlicesScan(view, it.after(), it.maxBytes(), id -> true)
+            .page(number -> JournalKeys.tagged(it.tag(), number))
+            .encode();
       }
       throw new IllegalStateException("no answer to " + query);
     }

@@ -105,6 +105,7 @@ public sealed interface JournalQuery {
    * Reads the events of an entity type and a range of slices, in the order in which the group has
    * committed them. The answer is a {@link SlicesPage}.
    *
+   * @param entityType with the prefix of {@link StateNames}, it selects durable states
    * @param after the commit number of the last known event; 0 to begin with the first
    */
   record Slices(String entityType, int minSlice, int maxSlice, long after, int maxBytes)
@@ -116,11 +117,29 @@ public sealed interface JournalQuery {
       out.u8(KIND).text(entityType).i32(minSlice).i32(maxSlice).i64(after).i32(maxBytes);
     }
 
-    boolean matches(String persistenceId) {
+    boolean matches(String storedId) {
+      String persistenceId = StateNames.original(storedId);
       int slice = dev.mesh.persistence.Slices.sliceOf(persistenceId);
       return slice >= minSlice
           && slice <= maxSlice
-          && PersistenceId.extractEntityType(persistenceId).equals(entityType);
+          && StateNames.isOfState(storedId) == StateNames.isOfState(entityType)
+          && PersistenceId.extractEntityType(persistenceId).equals(StateNames.original(entityType));
+    }
+  }
+
+  /**
+   * Reads the events with a tag, in the order in which the group has committed them. The answer is
+   * a {@link SlicesPage}.
+   *
+   * @param tag with the prefix of {@link StateNames}, it selects durable states
+   * @param after the commit number of the last known event; 0 to begin with the first
+   */
+  record Tagged(String tag, long after, int maxBytes) implements JournalQuery {
+    static final int KIND = 7;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(tag).i64(after).i32(maxBytes);
     }
   }
 
@@ -140,6 +159,8 @@ public sealed interface JournalQuery {
       return new PersistenceIds(in.text(), in.i32());
     } else if (format == FORMAT && kind == Slices.KIND) {
       return new Slices(in.text(), in.i32(), in.i32(), in.i64(), in.i32());
+    } else if (format == FORMAT && kind == Tagged.KIND) {
+      return new Tagged(in.text(), in.i64(), in.i32());
     }
     throw new BinaryReader.MalformedException(
         "a journal query has the unknown format %d and kind %d".formatted(format, kind));

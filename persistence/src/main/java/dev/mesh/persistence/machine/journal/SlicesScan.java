@@ -7,10 +7,12 @@ import dev.mesh.persistence.machine.journal.JournalQuery.SlicesPage;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /**
- * Reads one page of the events that match a {@link JournalQuery.Slices} query, in {@link
- * CommitOrder}.
+ * Reads one page of the events that match a {@link JournalQuery.Slices} or {@link
+ * JournalQuery.Tagged} query, in {@link CommitOrder}.
  */
 final class SlicesScan {
   /**
@@ -20,24 +22,33 @@ final class SlicesScan {
   private static final int MAX_RUNS = 4096;
 
   private final GroupView view;
-  private final JournalQuery.Slices query;
+  private final long after;
+  private final int maxBytes;
+  private final Predicate<String> isWantedId;
   private final List<CommittedEvent> events = new ArrayList<>();
   private int bytes;
   private int runs;
   private long through;
 
-  SlicesScan(GroupView view, JournalQuery.Slices query) {
+  SlicesScan(GroupView view, long after, int maxBytes, Predicate<String> isWantedId) {
     this.view = view;
-    this.query = query;
-    this.through = query.after();
+    this.after = after;
+    this.maxBytes = maxBytes;
+    this.isWantedId = isWantedId;
+    this.through = after;
   }
 
-  SlicesPage page() {
+  /**
+   * Reads the page.
+   *
+   * @param keyOfRun gives the key of the run that ends at a commit number
+   */
+  SlicesPage page(LongFunction<byte[]> keyOfRun) {
     long last = CommitOrder.lastIn(view);
     boolean[] ended = {true};
     view.scan(
-        JournalKeys.committed(query.after() + 1),
-        JournalKeys.committedEnd(),
+        keyOfRun.apply(after + 1),
+        keyOfRun.apply(Long.MAX_VALUE),
         (key, value) -> {
           ended[0] = runs++ < MAX_RUNS && addRun(Run.decode(key, value));
           return ended[0];
@@ -47,7 +58,7 @@ final class SlicesScan {
 
   /** Adds a run if it matches. Returns false if the page is full. */
   private boolean addRun(Run run) {
-    if (query.matches(run.persistenceId()) && !addEvents(run)) {
+    if (isWantedId.test(run.persistenceId()) && !addEvents(run)) {
       return false;
     }
     through = run.lastNumber();
@@ -57,7 +68,7 @@ final class SlicesScan {
   /** Adds the events of a run that are not deleted. Returns false if the page is full. */
   private boolean addEvents(Run run) {
     String id = run.persistenceId();
-    long firstNumber = Math.max(run.firstNumber(), query.after() + 1);
+    long firstNumber = Math.max(run.firstNumber(), after + 1);
     long firstSeqNr = run.firstSeqNr() + firstNumber - run.firstNumber();
     boolean[] fits = {true};
     view.scan(
@@ -73,7 +84,7 @@ final class SlicesScan {
 
   private boolean add(long number, String id, long seqNr, Bytes row) {
     bytes += row.length() + id.length();
-    if (!events.isEmpty() && bytes > query.maxBytes()) {
+    if (!events.isEmpty() && bytes > maxBytes) {
       return false;
     }
     events.add(new CommittedEvent(number, id, seqNr, row));

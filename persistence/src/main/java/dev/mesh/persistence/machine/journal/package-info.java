@@ -1,7 +1,7 @@
 /**
- * The replicated state of the journal: events and snapshots of persistent actors. Begin with {@link
- * dev.mesh.persistence.machine.journal.JournalMachine}, which applies the commands; {@code
- * JournalKeys} says where an event is stored.
+ * The replicated state of the journal: events, snapshots and durable states of persistent actors.
+ * Begin with {@link dev.mesh.persistence.machine.journal.JournalMachine}, which applies the
+ * commands; {@code JournalKeys} says where an event is stored.
  *
  * <p>The Pekko Persistence plugins in {@code persistence.replicated} send {@link
  * dev.mesh.persistence.machine.journal.JournalCommand}s and {@link

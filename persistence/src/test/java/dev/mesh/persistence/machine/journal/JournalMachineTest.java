@@ -142,7 +142,7 @@ class JournalMachineTest {
   void refusesDamagedCommands() {
     JournalCommand.Append good = MachineProbe.command(ID, epoch, "w", 1, "a");
     JournalCommand damaged =
-        new JournalCommand.Append(ID, epoch, "w", 1, good.checksum() + 1, good.events());
+        new JournalCommand.Append(ID, epoch, "w", 1, good.checksum() + 1, good.events(), List.of());
     assertEquals(DAMAGED, probe.apply(damaged).status());
     Bytes encoded = good.encode();
     assertEquals(DAMAGED, probe.append(ID, epoch, "w", 1));

@@ -50,7 +50,7 @@ public final class MachineProbe {
 
   static JournalCommand.Append command(
       String id, long epoch, String writer, long first, String... events) {
-    return JournalCommand.Append.of(id, epoch, writer, first, rows(events));
+    return JournalCommand.Append.of(id, epoch, writer, first, rows(events), List.of());
   }
 
   static List<Bytes> rows(String... events) {
