@@ -9,6 +9,7 @@ import dev.mesh.testkit.ChildJvm;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -29,6 +30,23 @@ class ExamplesIT {
     Predicate<String> withoutTestkit = jar -> !jar.contains("pekko-multi-node");
     assertHas("3 items are in stock", java("Stock.java", withoutTestkit, folder.toString()));
     assertHas("6 items are in stock", java("Stock.java", withoutTestkit, folder.toString()));
+  }
+
+  @Test
+  void aProjectionContinuesFromItsOffsetInTheMesh(@TempDir Path folder) throws Exception {
+    Predicate<String> withoutTestkit = jar -> !jar.contains("pekko-multi-node");
+    assertHas("3 items are sold", java("Sales.java", withoutTestkit, folder.toString()));
+    assertHas("6 items are sold", java("Sales.java", withoutTestkit, folder.toString()));
+  }
+
+  @Test
+  void theManualShowsTheProjectionAsItIs() throws Exception {
+    String page = Files.readString(EXAMPLES.resolveSibling("docs").resolve("persistence.md"));
+    int start = page.indexOf("record Total(");
+    String shown = page.substring(start, page.indexOf("```", start));
+    assertHas(
+        shown.replaceAll("\\s+", " "),
+        Files.readString(EXAMPLES.resolve("Sales.java")).replaceAll("\\s+", " "));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
