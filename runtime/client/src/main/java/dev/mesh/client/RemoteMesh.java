@@ -3,7 +3,7 @@ package dev.mesh.client;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.MeshJson;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskDetails;
@@ -134,12 +134,12 @@ public record RemoteMesh(MeshClient client) {
 
   /** Returns what the task's handler has published last; empty if it has published nothing. */
   public <T> Optional<T> state(String id, Class<T> type) {
-    return task(id).state().map(json -> JsonValues.read(json, type));
+    return task(id).state().map(json -> MeshJson.read(json.toArray(), type));
   }
 
   /** Returns the published state as a generic type, such as a list of records. */
   public <T> Optional<T> state(String id, TypeReference<T> type) {
-    return task(id).state().map(json -> JsonValues.readAs(json, type.getType()));
+    return task(id).state().map(json -> MeshJson.read(json.toArray(), type.getType()));
   }
 
   /** Sends a signal, of which only the first value counts; see {@link Tasks#signal}. */

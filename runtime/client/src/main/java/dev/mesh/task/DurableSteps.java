@@ -1,8 +1,7 @@
 package dev.mesh.task;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.persistence.serialization.JsonValues;
-import dev.mesh.protocols.Bytes;
+import dev.mesh.json.MeshJson;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
@@ -57,8 +56,8 @@ public interface DurableSteps {
 
   /** Runs a step whose result is an object, which is stored as JSON. */
   default <T> T step(String name, Class<T> type, Callable<T> work) throws Exception {
-    byte[] json = step(name, () -> JsonValues.write(work.call()).toArray());
-    return JsonValues.read(Bytes.wrap(json), type);
+    byte[] json = step(name, () -> MeshJson.write(work.call()));
+    return MeshJson.read(json, type);
   }
 
   /** Runs a step whose result has a generic type, such as a list of records. */

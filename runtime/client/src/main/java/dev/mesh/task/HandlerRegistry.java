@@ -1,8 +1,7 @@
 package dev.mesh.task;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.persistence.serialization.JsonValues;
-import dev.mesh.protocols.Bytes;
+import dev.mesh.json.MeshJson;
 import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.Type;
 
@@ -33,13 +32,11 @@ public interface HandlerRegistry {
     return context -> {
       T payload;
       try {
-        payload = JsonValues.readAs(Bytes.wrap(context.payload()), type);
+        payload = MeshJson.read(context.payload(), type);
       } catch (IllegalArgumentException e) {
         throw new WrongVersion(e.getMessage());
       }
-      return handler
-          .handle(new TypedHandler.Input<>(payload, context))
-          .thenApply(result -> JsonValues.write(result).toArray());
+      return handler.handle(new TypedHandler.Input<>(payload, context)).thenApply(MeshJson::write);
     };
   }
 }

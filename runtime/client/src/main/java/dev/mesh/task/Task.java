@@ -1,6 +1,6 @@
 package dev.mesh.task;
 
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import java.net.URI;
 import java.time.Duration;
@@ -218,10 +218,10 @@ public record Task(
   /**
    * Returns a task whose payload is an object, written as JSON.
    *
-   * @throws IllegalArgumentException if Jackson cannot write the object
+   * @throws IllegalArgumentException if {@link MeshJson} cannot write the object
    */
   public static Task of(String kind, Object payload) {
-    return of(kind).payload(JsonValues.write(payload));
+    return of(kind).payload(Bytes.wrap(MeshJson.write(payload)));
   }
 
   public Task id(String value) {

@@ -1,7 +1,7 @@
 package dev.mesh.task;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import java.util.Optional;
@@ -20,11 +20,11 @@ public record TaskResult(String id, Bytes value, Optional<PeerId> peer, int atte
    * @throws IllegalArgumentException if the result is not JSON of this type
    */
   public <T> T as(Class<T> type) {
-    return JsonValues.read(value, type);
+    return MeshJson.read(value.toArray(), type);
   }
 
   /** Returns the result of a {@link TypedHandler} as a generic type, such as a list of records. */
   public <T> T as(TypeReference<T> type) {
-    return JsonValues.readAs(value, type.getType());
+    return MeshJson.read(value.toArray(), type.getType());
   }
 }

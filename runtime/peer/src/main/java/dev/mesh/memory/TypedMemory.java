@@ -1,15 +1,18 @@
 package dev.mesh.memory;
 
 import dev.mesh.callbacks.Callbacks;
+import dev.mesh.json.MeshJson;
+import dev.mesh.json.UnknownFields;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.serialization.JsonValues;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
+import org.apiguardian.api.API;
 
 /**
- * A namespace of the shared memory whose values are objects, written as JSON.
+ * A namespace of the shared memory whose values are objects, written as JSON by {@link MeshJson}.
  *
  * <pre>{@code
  * record Limits(int users, int requests) {}
@@ -26,10 +29,24 @@ public final class TypedMemory<T> {
 
   private final Memory bytes;
   private final Class<T> type;
+  private final boolean isInternal;
 
   public TypedMemory(Memory bytes, Class<T> type) {
+    this(bytes, type, false);
+  }
+
+  private TypedMemory(Memory bytes, Class<T> type, boolean isInternal) {
     this.bytes = bytes;
     this.type = type;
+    this.isInternal = isInternal;
+  }
+
+  /**
+   * Returns a namespace of the mesh's own records, which an application's mapper must not touch.
+   */
+  @API(status = API.Status.INTERNAL)
+  public static <T> TypedMemory<T> internal(Memory bytes, Class<T> type) {
+    return new TypedMemory<>(bytes, type, true);
   }
 
   /** A value and the version of its key. */
@@ -42,12 +59,12 @@ public final class TypedMemory<T> {
 
   /** Puts a value and returns its version. */
   public CompletionStage<Long> put(String key, T value) {
-    return bytes.put(key, JsonValues.write(value).toArray());
+    return bytes.put(key, write(value));
   }
 
   /** Puts a value if the key has the version {@code expected}, see {@link Memory#compareAndSet}. */
   public CompletionStage<Long> compareAndSet(String key, long expected, T value) {
-    return bytes.compareAndSet(key, expected, JsonValues.write(value).toArray());
+    return bytes.compareAndSet(key, expected, write(value));
   }
 
   /**
@@ -59,13 +76,28 @@ public final class TypedMemory<T> {
   }
 
   private Versioned<T> parse(KeyValue entry) {
-    return new Versioned<>(JsonValues.read(entry.value(), type), entry.version());
+    T value =
+        isInternal
+            ? JsonValues.read(entry.value(), type)
+            : MeshJson.read(entry.value().toArray(), type);
+    return new Versioned<>(value, entry.version());
+  }
+
+  private byte[] write(T value) {
+    return isInternal ? JsonValues.write(value).toArray() : MeshJson.write(value);
+  }
+
+  private byte[] writeOver(Optional<KeyValue> old, T value) {
+    return isInternal || old.isEmpty()
+        ? write(value)
+        : UnknownFields.writeOver(old.get().value().toArray(), type, value);
   }
 
   /**
    * Changes a value by compare-and-set, and returns the new value. If another writer was faster,
    * {@code change} runs again; after {@value #MAX_TRIES} tries the stage fails with {@code
-   * TOO_MUCH}.
+   * TOO_MUCH}. Stored fields that {@code T} does not know are kept, because newer code may need
+   * them.
    *
    * @param absent the value that a missing key stands for; if {@code change} returns this value,
    *     the key is deleted
@@ -103,7 +135,7 @@ public final class TypedMemory<T> {
     CompletionStage<?> written =
         next.equals(absent)
             ? bytes.delete(key, old.version())
-            : compareAndSet(key, old.version(), next);
+            : bytes.compareAndSet(key, old.version(), writeOver(found, next));
     return written.thenApply(done -> next);
   }
 

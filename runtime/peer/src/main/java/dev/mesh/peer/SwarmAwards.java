@@ -76,6 +76,6 @@ final class SwarmAwards implements AgentAwards {
   }
 
   private <T> TypedMemory<T> values(String swarm, Class<T> type) {
-    return new TypedMemory<>(memory.namespace(SwarmKeys.namespace(swarm)), type);
+    return TypedMemory.internal(memory.namespace(SwarmKeys.namespace(swarm)), type);
   }
 }

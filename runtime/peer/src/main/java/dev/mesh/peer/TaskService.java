@@ -42,6 +42,7 @@ import dev.mesh.task.service.Deadlock;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.Handlers;
+import dev.mesh.task.service.InternalTasks;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.Resources;
 import dev.mesh.task.service.SlotUse;
@@ -220,8 +221,8 @@ final class TaskService {
     if (!settings.tasks().notifications().hosts().isEmpty()) {
       tasks.handle(
           Notification.KIND,
-          Notification.class,
-          new NotifyKind(tasks, settings.tasks().notifications()));
+          InternalTasks.handler(
+              Notification.class, new NotifyKind(tasks, settings.tasks().notifications())));
     }
     started = Optional.of(tasks);
     updateOffer();

@@ -1,14 +1,12 @@
 package dev.mesh.persistence.serialization;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
-import java.lang.reflect.Type;
 
-/** Converts application objects to and from JSON. */
+/** Converts the mesh's own stored records to and from JSON. No application can change this form. */
 public final class JsonValues {
   /**
    * The mapper uses all Jackson modules on the class path, such as the module for {@code
@@ -40,19 +38,12 @@ public final class JsonValues {
    * @throws IllegalArgumentException if the bytes are not valid JSON for {@code type}
    */
   public static <T> T read(Bytes json, Class<T> type) {
-    return JsonValues.<T>readAs(json, type);
-  }
-
-  /** Reads an object of any type. The caller makes sure that {@code T} is that type. */
-  @SuppressWarnings("TypeParameterUnusedInFormals")
-  public static <T> T readAs(Bytes json, Type type) {
-    JavaType full = MAPPER.constructType(type);
     try {
-      return MAPPER.readValue(json.toArray(), full);
+      return MAPPER.readValue(json.toArray(), type);
     } catch (IOException e) {
       String why = e instanceof JsonProcessingException it ? it.getOriginalMessage() : e.toString();
       throw new IllegalArgumentException(
-          "cannot read a %s from JSON: %s".formatted(full.getRawClass().getSimpleName(), why), e);
+          "cannot read a %s from JSON: %s".formatted(type.getSimpleName(), why), e);
     }
   }
 }

@@ -1,12 +1,28 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.DecimalNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.task.Task;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
@@ -16,29 +32,47 @@ final class ChildChecks {
   /** The kind under which the ledger keeps a task with an agreement. */
   private static final String AGREE = "agree";
 
+  private static final int MAX_TIME_FIELDS = 6;
+
   private static final ObjectMapper SORTED =
       JsonMapper.builder()
-          .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+          .enable(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build();
 
   private ChildChecks() {}
 
-  /** Returns the check of a child without a name: its kind, and a hash of its payload. */
+  /**
+   * Returns the check of a child without a name: its kind, and a hash of its payload. Fields
+   * without a value do not count, so that the payload's type can get another field.
+   */
   static String ofContent(Task child) {
-    byte[] payload = sorted(child.payload().toArray());
+    return check(child, ChildChecks::withoutUnsetFields);
+  }
+
+  private static String check(Task child, UnaryOperator<JsonNode> change) {
+    byte[] payload = sorted(child.payload().toArray(), change);
     return "%s/%08x%08x"
         .formatted(child.kind(), sum(new CRC32(), payload), sum(new CRC32C(), payload));
   }
 
   /** Sorts the fields of JSON, because the order of a map's entries may differ between JVMs. */
-  private static byte[] sorted(byte[] payload) {
+  private static byte[] sorted(byte[] payload, UnaryOperator<JsonNode> change) {
     try {
-      return SORTED.writeValueAsBytes(SORTED.readValue(payload, Object.class));
+      return SORTED.writeValueAsBytes(change.apply(SORTED.readValue(payload, JsonNode.class)));
     } catch (IOException noJson) {
       return payload;
     }
+  }
+
+  private static JsonNode withoutUnsetFields(JsonNode json) {
+    json.forEach(ChildChecks::withoutUnsetFields);
+    if (json instanceof ObjectNode object) {
+      object.properties().removeIf(it -> UnknownFields.isUnset(it.getValue()));
+    }
+    return json;
   }
 
   private static long sum(Checksum checksum, byte[] bytes) {
@@ -51,7 +85,58 @@ final class ChildChecks {
     Task task = asked.task();
     // A child that a handler of data format 4 has started is known only by its kind.
     String kind = task.peer().agreement().isPresent() ? AGREE : task.kind();
-    return stored.check().equals(asked.check()) || stored.check().equals(kind);
+    return stored.check().equals(asked.check())
+        || stored.check().equals(kind)
+        || earlierChecks(task).anyMatch(stored.check()::equals);
+  }
+
+  /**
+   * Returns the checks that earlier builds may have stored. They hashed all fields, and wrote a
+   * time with an offset as seconds. A {@code String} may look like such a time, so each field that
+   * does is tried in both forms.
+   */
+  private static Stream<String> earlierChecks(Task child) {
+    List<String> fields = new ArrayList<>();
+    check(
+        child,
+        json -> withSeconds(json, "", field -> !fields.contains(field) && fields.add(field)));
+    // Bit N of a choice stands for field N. The last bit stands for all further fields, too.
+    return IntStream.range(0, 1 << Math.min(fields.size(), MAX_TIME_FIELDS))
+        .mapToObj(
+            choice -> {
+              Predicate<String> isTime =
+                  field ->
+                      (choice >> Math.min(fields.indexOf(field), MAX_TIME_FIELDS - 1) & 1) == 1;
+              return check(child, json -> withSeconds(json, "", isTime));
+            });
+  }
+
+  private static JsonNode withSeconds(JsonNode json, String field, Predicate<String> isTime) {
+    if (json instanceof ObjectNode object) {
+      object
+          .properties()
+          .forEach(
+              it -> it.setValue(withSeconds(it.getValue(), field + "/" + it.getKey(), isTime)));
+    } else if (json instanceof ArrayNode array) {
+      for (int i = 0; i < array.size(); i++) {
+        array.set(i, withSeconds(array.get(i), field, isTime));
+      }
+    } else if (json.isTextual()) {
+      return secondsOf(json.textValue()).filter(any -> isTime.test(field)).orElse(json);
+    }
+    return json;
+  }
+
+  /** Returns the number that Jackson writes for a time; empty if the text is no time. */
+  private static Optional<JsonNode> secondsOf(String text) {
+    try {
+      Instant time = ZonedDateTime.parse(text).toInstant();
+      String nanos =
+          time.equals(Instant.EPOCH) ? "0" : ("" + (1_000_000_000 + time.getNano())).substring(1);
+      return Optional.of(new DecimalNode(new BigDecimal(time.getEpochSecond() + "." + nanos)));
+    } catch (DateTimeParseException noTime) {
+      return Optional.empty();
+    }
   }
 
   /** Says how the stored child differs from the request. */

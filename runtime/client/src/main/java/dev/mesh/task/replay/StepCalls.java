@@ -1,7 +1,8 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.MeshJson;
+import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
@@ -139,7 +140,7 @@ abstract class StepCalls implements DurableSteps {
 
   private static byte[] jsonOf(Object result) {
     try {
-      return JsonValues.write(result).toArray();
+      return MeshJson.write(result);
     } catch (IllegalArgumentException e) {
       throw new StepRunner.UnusableResult("the mesh " + e.getMessage());
     }
@@ -333,7 +334,7 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public void publish(Object state) {
-    Bytes json = JsonValues.write(state);
+    Bytes json = Bytes.wrap(MeshJson.write(state));
     checkSize("the published state", json, Steps.MAX_STATE_BYTES);
     quietCall(
         () -> {
@@ -346,7 +347,7 @@ abstract class StepCalls implements DurableSteps {
   @SuppressWarnings("TypeParameterUnusedInFormals")
   public <T> T continueAsNew(Object payload) throws Exception {
     Bytes next =
-        payload instanceof byte[] bytes ? Bytes.wrap(bytes.clone()) : JsonValues.write(payload);
+        Bytes.wrap(payload instanceof byte[] bytes ? bytes.clone() : MeshJson.write(payload));
     checkSize("the new payload", next, task.maxResult());
     return call(
         () -> {
@@ -371,7 +372,11 @@ abstract class StepCalls implements DurableSteps {
         awaitable,
         json -> {
           try {
-            return JsonValues.readAs(json, type);
+            T value = MeshJson.read(json.toArray(), type);
+            if (awaitable instanceof StepWork) {
+              UnknownFields.checkNoneIsRenamed(json.toArray(), value);
+            }
+            return value;
           } catch (IllegalArgumentException e) {
             String why =
                 "the handler cannot use '%s': %s".formatted(awaitable.entry(), e.getMessage());

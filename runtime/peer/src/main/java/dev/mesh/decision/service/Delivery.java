@@ -11,6 +11,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TypedHandler;
+import dev.mesh.task.service.InternalTasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -54,7 +55,8 @@ final class Delivery {
           handler.handle(input.payload());
           return CompletableFuture.completedStage("confirmed");
         };
-    tasks.thenAccept(ready -> ready.handle(KIND_PREFIX + type, Motion.class, confirmed));
+    tasks.thenAccept(
+        ready -> ready.handle(KIND_PREFIX + type, InternalTasks.handler(Motion.class, confirmed)));
   }
 
   /**
@@ -87,7 +89,7 @@ final class Delivery {
 
   private static CompletionStage<String> submit(Tasks ready, Motion motion) {
     Task task =
-        Task.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
+        InternalTasks.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
             .id("decision:" + motion.id() + ":" + motion.proposedAtMillis())
             .retries(Task.MAX_RETRIES)
             .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(TASK_LIFETIME));

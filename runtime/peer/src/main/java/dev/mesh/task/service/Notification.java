@@ -25,7 +25,7 @@ public record Notification(String task, URI url) {
   }
 
   private Task toTask() {
-    return Task.of(KIND, this)
+    return InternalTasks.of(KIND, this)
         .id(task + Task.NOTIFY_SUFFIX)
         .afterAny(task)
         .retries(Task.MAX_RETRIES);

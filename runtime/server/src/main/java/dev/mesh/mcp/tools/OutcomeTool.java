@@ -32,7 +32,7 @@ final class OutcomeTool {
 
   static CompletionStage<ObjectNode> call(ToolCall call) {
     TypedMemory<OutcomeCounts> memory =
-        new TypedMemory<>(call.started(call.mesh.memory(NAMESPACE)), OutcomeCounts.class);
+        TypedMemory.internal(call.started(call.mesh.memory(NAMESPACE)), OutcomeCounts.class);
     String action = call.required("action", "analyze");
     if (action.equals("analyze") && call.text("operation").isEmpty()) {
       return list(memory.bytes(), call.text("after").orElse(""))
@@ -86,7 +86,8 @@ final class OutcomeTool {
               }
               json.withArrayProperty("notes")
                   .add(
-                      "this call has recorded nothing; to record an outcome, use the action 'learn'");
+                      "this call has recorded nothing; to record an outcome, use the action"
+                          + " 'learn'");
             });
     return json;
   }
@@ -153,7 +154,8 @@ final class OutcomeTool {
                         "basis",
                         String.format(
                             Locale.ROOT,
-                            "the most frequent outcome in %d reports; with 95%% confidence, its rate is %.2f to %.2f",
+                            "the most frequent outcome in %d reports; with 95%% confidence, its"
+                                + " rate is %.2f to %.2f",
                             counts.total(),
                             it.low(),
                             it.high())));

@@ -45,8 +45,8 @@ final class Swarm {
     this.memory =
         mesh.memory(SwarmKeys.namespace(id)).orElseThrow(() -> Problem.starting(mesh.health()));
     this.sessions = mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
-    this.roster = new TypedMemory<>(memory, Roster.class);
-    this.reservations = new TypedMemory<>(memory, Reservations.class);
+    this.roster = TypedMemory.internal(memory, Roster.class);
+    this.reservations = TypedMemory.internal(memory, Reservations.class);
   }
 
   String id() {
@@ -175,12 +175,12 @@ final class Swarm {
 
   CompletionStage<AssignedTasks> updateAssignedTasks(
       String agent, UnaryOperator<AssignedTasks> change) {
-    return new TypedMemory<>(memory, AssignedTasks.class)
+    return TypedMemory.internal(memory, AssignedTasks.class)
         .update(SwarmKeys.assignedTasks(agent), AssignedTasks.NONE, change);
   }
 
   CompletionStage<Mailbox> updateMailbox(String agent, UnaryOperator<Mailbox> change) {
-    return new TypedMemory<>(memory, Mailbox.class)
+    return TypedMemory.internal(memory, Mailbox.class)
         .update(SwarmKeys.mailbox(agent), Mailbox.EMPTY, change);
   }
 

@@ -1,0 +1,121 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import java.lang.reflect.Type;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * The JSON of payloads, results, steps, signals, published states and typed memories.
+ *
+ * <pre>{@code
+ * record Approval(String by) {}
+ * MeshJson.use(ValueMapper.of(MeshJson.newMapper().setDefaultLeniency(false))); // optional
+ * byte[] json = MeshJson.write(new Approval("Ada"));
+ * Approval approval = MeshJson.read(json, Approval.class);
+ * }</pre>
+ *
+ * <p>One mapper serves all peers and clients of a JVM, because a task gets its payload before it
+ * belongs to any mesh. Thread-safe.
+ */
+public final class MeshJson {
+  private static final ValueMapper DEFAULT = ValueMapper.of(newMapper());
+
+  private static volatile ValueMapper mapper = DEFAULT;
+
+  private MeshJson() {}
+
+  /**
+   * Replaces the mapper. Call this before the application makes tasks or registers handlers. The
+   * new mapper must be able to read the tasks and values that are stored already.
+   */
+  public static void use(ValueMapper own) {
+    mapper = Objects.requireNonNull(own, "own");
+  }
+
+  /** Goes back to the default mapper. */
+  public static void useDefault() {
+    mapper = DEFAULT;
+  }
+
+  /**
+   * Makes a mapper like the default one, for an application that wants to add to it. It has the
+   * Jackson modules on the class path, skips unknown fields, keeps zones and offsets, and refuses a
+   * value that its type cannot hold.
+   */
+  public static ObjectMapper newMapper() {
+    JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
+    return JsonMapper.builder()
+        .findAndAddModules()
+        .addModule(new PlainValues()) // the last module comes before the others
+        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+        // Other times stay numbers: workers in other languages and stored tasks rely on that form.
+        .withConfigOverride(ZonedDateTime.class, it -> it.setFormat(text))
+        .withConfigOverride(OffsetDateTime.class, it -> it.setFormat(text))
+        .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+        .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+        .build();
+  }
+
+  /**
+   * Writes an object, such as the value of a signal.
+   *
+   * @throws IllegalArgumentException if the mapper cannot write it
+   */
+  public static byte[] write(Object value) {
+    try {
+      return mapper.write(value);
+    } catch (Exception e) {
+      String type = value == null ? "null" : value.getClass().getSimpleName();
+      throw new IllegalArgumentException("cannot write %s as JSON: %s".formatted(type, why(e)), e);
+    }
+  }
+
+  /**
+   * Reads an object.
+   *
+   * @throws IllegalArgumentException if the bytes are not JSON of this type
+   */
+  public static <T> T read(byte[] json, Class<T> type) {
+    return MeshJson.<T>read(json, (Type) type);
+  }
+
+  /**
+   * Reads an object of any type. The caller makes sure that {@code T} is that type.
+   *
+   * @throws IllegalArgumentException if the bytes are not JSON of this type
+   */
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+  public static <T> T read(byte[] json, Type type) {
+    try {
+      Object value = mapper.read(json, type);
+      UnknownFields.checkSomeAreKnown(json, value);
+      return (T) value;
+    } catch (Exception e) {
+      String name = TypeFactory.rawClass(type).getSimpleName();
+      throw new IllegalArgumentException(
+          "cannot read a %s from JSON: %s".formatted(name, why(e)), e);
+    }
+  }
+
+  private static String why(Exception failure) {
+    if (failure instanceof JsonMappingException it && !it.getPath().isEmpty()) {
+      return it.getPath().stream()
+          .map(part -> Objects.toString(part.getFieldName(), "" + part.getIndex()))
+          .collect(Collectors.joining(".", "at '", "': " + it.getOriginalMessage()));
+    }
+    return failure instanceof JsonProcessingException it
+        ? it.getOriginalMessage()
+        : Objects.toString(failure.getMessage(), failure.toString());
+  }
+}

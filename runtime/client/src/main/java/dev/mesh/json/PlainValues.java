@@ -1,0 +1,94 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.deser.AbstractDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.Deserializers;
+import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
+import com.fasterxml.jackson.databind.deser.std.UntypedObjectDeserializer;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.type.ArrayType;
+import com.fasterxml.jackson.databind.type.ReferenceType;
+import java.util.List;
+
+/**
+ * The Jackson module of the default mapper. It adds {@link ExactReader} for numbers and {@link
+ * SealedReader} for sealed types, and lets an {@code Object} hold Java's own maps and lists.
+ */
+final class PlainValues extends SimpleModule {
+  private static final long serialVersionUID = 1L;
+
+  PlainValues() {
+    super(PlainValues.class.getName());
+    setDeserializerModifier(new Wrappers());
+  }
+
+  @Override
+  public void setupModule(SetupContext context) {
+    super.setupModule(context);
+    context.addDeserializers(new Untyped());
+  }
+
+  private static final class Untyped extends Deserializers.Base {
+    /** Overrules the module for Scala, which Pekko brings, and which case classes need. */
+    @Override
+    public JsonDeserializer<?> findBeanDeserializer(
+        JavaType type, DeserializationConfig config, BeanDescription bean) {
+      return type.isJavaLangObject() ? new UntypedObjectDeserializer(null, null) : null;
+    }
+
+    @Override
+    public JsonDeserializer<?> findTreeNodeDeserializer(
+        Class<? extends JsonNode> type, DeserializationConfig config, BeanDescription bean) {
+      return new ExactReader(JsonNodeDeserializer.getDeserializer(type), type);
+    }
+  }
+
+  private static final class Wrappers extends BeanDeserializerModifier {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public JsonDeserializer<?> modifyDeserializer(
+        DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> reader) {
+      Class<?> type = bean.getBeanClass();
+      if (type.isSealed() && reader instanceof AbstractDeserializer) {
+        return new SealedReader(reader, bean.getType());
+      }
+      return ExactReader.isNeededFor(type) ? new ExactReader(reader, type) : reader;
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyArrayDeserializer(
+        DeserializationConfig config,
+        ArrayType type,
+        BeanDescription bean,
+        JsonDeserializer<?> reader) {
+      JavaType element = type.getContentType();
+      return element.isPrimitive() ? new ExactReader(reader, element.getRawClass()) : reader;
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyReferenceDeserializer(
+        DeserializationConfig config,
+        ReferenceType type,
+        BeanDescription bean,
+        JsonDeserializer<?> reader) {
+      Class<?> optional = type.getRawClass();
+      return ExactReader.isNeededFor(optional) ? new ExactReader(reader, optional) : reader;
+    }
+
+    /** Keeps Jackson from adding to a collection that a record's getter has derived. */
+    @Override
+    public List<BeanPropertyDefinition> updateProperties(
+        DeserializationConfig config, BeanDescription bean, List<BeanPropertyDefinition> all) {
+      return bean.isRecordType()
+          ? all.stream().filter(BeanPropertyDefinition::couldDeserialize).toList()
+          : all;
+    }
+  }
+}

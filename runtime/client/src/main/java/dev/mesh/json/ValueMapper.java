@@ -1,0 +1,33 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.lang.reflect.Type;
+import java.util.Objects;
+
+/**
+ * Writes and reads the objects of an application as JSON in UTF-8, with any library. It must be
+ * thread-safe. Give it to {@link MeshJson#use}.
+ */
+public interface ValueMapper {
+  /** Writes an object, which may be null. */
+  byte[] write(Object value) throws Exception;
+
+  /** Reads an object of a type, which may be generic. */
+  Object read(byte[] json, Type type) throws Exception;
+
+  /** Adapts a mapper of Jackson 2, with its configuration as it is. */
+  static ValueMapper of(ObjectMapper mapper) {
+    Objects.requireNonNull(mapper, "mapper");
+    return new ValueMapper() {
+      @Override
+      public byte[] write(Object value) throws Exception {
+        return mapper.writeValueAsBytes(value);
+      }
+
+      @Override
+      public Object read(byte[] json, Type type) throws Exception {
+        return mapper.readValue(json, mapper.constructType(type));
+      }
+    };
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Converts the objects of an application to and from JSON. Begin with {@link
+ * dev.mesh.json.MeshJson}. The mesh's own formats do not use this package.
+ */
+@API(status = API.Status.STABLE)
+package dev.mesh.json;
+
+import org.apiguardian.api.API;
