@@ -14,6 +14,9 @@ import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -68,10 +71,27 @@ class LedgerMigrationTest {
 
   private void end(String id, Status how) {
     End end = new End(how, Bytes.utf8("out"), 0, NOW);
-    TaskRecord ended = replayed.openTask(id).orElseThrow().ended(end);
+    TaskRecord ended = asReleased(replayed.openTask(id).orElseThrow()).ended(end);
     records.bytes((how == Status.FAILED ? ended : ended.withoutPayload()).toBytes());
     hashes.i64(IdHash.of(id).high()).i64(IdHash.of(id).low()).flag(how == Status.COMPLETED);
     apply(entry -> entry.end(id, 0, end));
+  }
+
+  private static TaskRecord asReleased(TaskRecord task) {
+    Steps steps = task.steps();
+    List<Steps.Step> entries =
+        steps.finished().stream().filter(it -> !it.name().equals(StepNames.UPGRADED)).toList();
+    return task.withData(
+        task.content().payload(), new Steps(entries, steps.awaits(), steps.until()));
+  }
+
+  /** Lets a task finish a step, fall asleep, and get a signal. */
+  private void runSteps(String id, long token) {
+    apply(entry -> entry.award(id, WORKER));
+    apply(entry -> entry.record(id, token, List.of(new StepCommand.Store("pay", Bytes.EMPTY))));
+    apply(entry -> entry.suspend(id, token, Steps.Wait.forSignal("go"), Long.MAX_VALUE));
+    apply(
+        entry -> entry.signal(id, Steps.Step.signal("other", NOW, Bytes.EMPTY), Optional.empty()));
   }
 
   private void put(int table, Bytes name, BinaryWriter value) {
@@ -103,12 +123,15 @@ class LedgerMigrationTest {
     storePage(2, false);
     List.of("done", "failed", "retried", "held").forEach(id -> submit(id, 2_000));
     submit("waits", 1, "done", "held");
+    runSteps("done", 1);
+    runSteps("failed", 2);
+    runSteps("retried", 3);
     end("done", Status.COMPLETED);
     end("failed", Status.FAILED);
     end("retried", Status.FAILED);
     storePage(3, true);
     // The old change for a retry has the code 6, and carries the whole record.
-    Bytes failed = replayed.find("retried").orElseThrow().record().toBytes();
+    Bytes failed = asReleased(replayed.find("retried").orElseThrow().record()).toBytes();
     replayed.apply(new BinaryWriter(64).i64(NOW).u8(6).text("retried").bytes(failed).done());
     apply(entry -> entry.award("held", WORKER));
     apply(entry -> entry.pause("mail", true));
@@ -116,14 +139,17 @@ class LedgerMigrationTest {
     replayed.forEachTask(
         task -> {
           if (task.record().isOpen()) {
-            put(4, Bytes.utf8(task.id()), new BinaryWriter(64).append(task.record().toBytes()));
+            put(
+                4,
+                Bytes.utf8(task.id()),
+                new BinaryWriter(64).append(asReleased(task.record()).toBytes()));
           }
         });
     put(
         5,
         Bytes.utf8("g"),
         new BinaryWriter(24).i32(4 + largeTasks).i32(2).i32(2).i32(0).i32(0).i32(3));
-    BinaryWriter counters = new BinaryWriter(64).i64(9 + largeTasks).i64(1).i64(NOW);
+    BinaryWriter counters = new BinaryWriter(64).i64(9 + largeTasks).i64(4).i64(NOW);
     put(1, Bytes.EMPTY, counters.i32(3).i32(2).i32(3).texts(List.of("mail")));
   }
 
@@ -184,7 +210,9 @@ class LedgerMigrationTest {
     assertEquals(List.of(), state.find("blocked").orElseThrow().waits().tasks());
     assertEquals(List.of("held"), state.find("waits").orElseThrow().waits().tasks());
     assertEquals(2_000, state.find("failed").orElseThrow().record().content().payload().length());
-    assertTrue(state.openTask("retried").isPresent());
+    assertTrue(state.openTask("retried").orElseThrow().steps().has(StepNames.UPGRADED));
+    assertTrue(state.find("failed").orElseThrow().record().steps().has(StepNames.UPGRADED));
+    assertFalse(state.openTask("held").orElseThrow().steps().has(StepNames.UPGRADED));
     assertTrue(state.isKnown("dropped"));
     assertFalse(state.hasPermitFor(state.find("retried").orElseThrow(), NOW));
     assertEquals(List.of("mail"), state.paused());

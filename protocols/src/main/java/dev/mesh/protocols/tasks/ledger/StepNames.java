@@ -26,6 +26,7 @@ import java.util.List;
  *   <tr><td>cancel:</td><td>ledger</td><td>the id of the task that this one cleans up after</td></tr>
  *   <tr><td>cleanup:</td><td>ledger</td><td>the id of the task that cleans up after this one</td></tr>
  *   <tr><td>earlier:ID</td><td>ledger</td><td>none; a child from before the task was continued</td></tr>
+ *   <tr><td>upgraded:</td><td>ledger</td><td>none; the entries before it are of data format 4</td></tr>
  *   <tr><td>signal:NAME, signal:NAME:N</td><td>sender</td><td>the first, and the Nth signal</td></tr>
  *   <tr><td>sent:NAME:ID</td><td>sender</td><td>a checksum of the signal with this id</td></tr>
  * </table>
@@ -50,6 +51,7 @@ public final class StepNames {
   public static final String CANCEL = "cancel:";
   public static final String CLEANUP = "cleanup:";
   public static final String EARLIER = "earlier:";
+  public static final String UPGRADED = "upgraded:";
   public static final String SIGNAL = "signal:";
   public static final String SENT = "sent:";
 
@@ -59,7 +61,16 @@ public final class StepNames {
   private static final List<String> STORED_BY_HANDLER =
       List.of(FAILED, UNSEEN, TAKEN, FIRST, VERSION, CANCELLED, STATE, BEGUN);
   private static final List<String> HIDDEN =
-      List.of(START + SLEEP, START + TIMER, START + RUN, AFTER, UNSEEN, TAKEN, BEGUN, EARLIER);
+      List.of(
+          START + SLEEP,
+          START + TIMER,
+          START + RUN,
+          AFTER,
+          UNSEEN,
+          TAKEN,
+          BEGUN,
+          EARLIER,
+          UPGRADED);
 
   /** Who writes an entry. Each author has room of its own in a history. */
   public enum Author {

@@ -44,7 +44,7 @@ public final class LedgerImport {
     removeFailed(task.id());
     TaskRow row = TaskRow.of(task, endedAt).moved(task, endedAt, state.ended.number());
     if (task.hasFailed()) {
-      addFailed(row);
+      addFailed(state.markedIfOld(row));
     } else {
       state.kinds.add(row.kind(), task);
     }

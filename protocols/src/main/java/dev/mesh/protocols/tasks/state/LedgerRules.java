@@ -150,10 +150,12 @@ final class LedgerRules implements Changes {
     Status how = end.status();
     int page = state.ended.number();
     TaskRecord record =
-        entry.isStamped ? state.workflows.ended(task, end) : task.record().ended(end);
+        entry.isStamped
+            ? state.workflows.ended(task, end)
+            : OldHistories.unmarked(task.record()).ended(end);
     // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
     record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
-    TaskRow ended = task.moved(record, entry.steady(), page);
+    TaskRow ended = state.markedIfOld(task.moved(record, entry.steady(), page));
     if (how == Status.FAILED) {
       state.replace(task, ended);
       state.failures.add(ended);

@@ -130,12 +130,14 @@ public final class LedgerState {
     groups.update(task, 0, group -> group.plusOpen(1));
   }
 
-  void add(TaskRow task) {
+  void add(TaskRow given) {
+    TaskRow task = markedIfOld(given);
     tasks.add(completed(Optional.empty(), task));
     kinds.add(task.kind(), task.record());
   }
 
-  void replace(TaskRow before, TaskRow after) {
+  void replace(TaskRow before, TaskRow given) {
+    TaskRow after = markedIfOld(given);
     tasks.replace(before, completed(Optional.of(before), after));
     count(before, after);
   }
@@ -155,6 +157,10 @@ public final class LedgerState {
     failures.remove(failed);
     groups.update(failed, -1, group -> group);
     kinds.remove(failed.kind(), failed.record());
+  }
+
+  TaskRow markedIfOld(TaskRow task) {
+    return entry.isStamped ? task : OldHistories.marked(task);
   }
 
   private TaskRow completed(Optional<TaskRow> before, TaskRow after) {

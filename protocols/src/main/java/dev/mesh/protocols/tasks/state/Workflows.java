@@ -153,7 +153,8 @@ final class Workflows {
   /** Returns a waiting task with the history for its next run. */
   TaskRow woken(TaskRow task) {
     Steps steps = task.record().steps();
-    boolean isOld = steps.awaits().filter(Wait::isOfFormat4).isPresent();
+    boolean isOld =
+        steps.has(StepNames.UPGRADED) || steps.awaits().filter(Wait::isOfFormat4).isPresent();
     return task.with((isOld ? withCaughtChildren(task.id(), steps) : steps).woken(entry.stamp));
   }
 

@@ -139,6 +139,11 @@ final class ChildChecks {
     }
   }
 
+  /** Returns whether a check covers the payload, which that of data format 4 does not. */
+  static boolean hasPayload(Started.Child stored) {
+    return stored.check().contains("/");
+  }
+
   /** Says how the stored child differs from the request. */
   static String difference(StepRequest.Child asked, Started.Child stored) {
     String kind = stored.check().split("/", 2)[0];

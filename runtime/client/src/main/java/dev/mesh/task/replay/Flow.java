@@ -307,6 +307,12 @@ final class Flow {
 
   /** Waits for an outcome, and returns the result or throws the failure. */
   Bytes get(Awaitable awaitable) throws Exception {
+    if (awaitable instanceof StepWork step
+        && history.hasOldUnreplayed()
+        && positionOf(step).isEmpty()) {
+      steps.giveUp(step);
+      throw new UnstoredFailure(step.name, history);
+    }
     awaitAny(awaitable.entry(), List.of(awaitable));
     if (awaitable instanceof Awaitable.Signal signal) {
       take(signal);

@@ -122,7 +122,9 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   private RunOutput fail(Throwable failure) {
     boolean isFinal =
         failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
-    boolean isWrongVersion = failure instanceof WrongVersion;
+    boolean isWrongVersion =
+        failure instanceof WrongVersion
+            || StoredFailures.withCauses(failure).anyMatch(UnstoredFailure.class::isInstance);
     String error =
         isFinal || isWrongVersion ? String.valueOf(failure.getMessage()) : host.describe(failure);
     Outcome outcome =

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
@@ -71,7 +72,7 @@ final class RunHistory {
       if (!has(name) || name.startsWith(StepNames.ENDED)) {
         entries.put(name, new Entry(positions++, step.result()));
       }
-      if (isOfEarlierRuns && StepNames.mustBeReplayed(name)) {
+      if (isOfEarlierRuns && StepNames.mustBeReplayed(name) && !isOldWait(name)) {
         unreplayed.add(name);
       }
       if (StepNames.authorOf(name) == StepNames.Author.HANDLER && !name.equals(StepNames.STATE)) {
@@ -80,6 +81,30 @@ final class RunHistory {
     }
     read += page.entries().size();
     isCut = isOfEarlierRuns && page.isCut();
+  }
+
+  /**
+   * Returns whether the ledger has made an entry from a wait or a failed child of data format 4.
+   * That format had no such entry, so a handler could run a step before it again, or pass it by.
+   */
+  private boolean isOldWait(String name) {
+    if (!has(StepNames.UPGRADED)) {
+      return false;
+    }
+    String start = name.startsWith(StepNames.START) ? name : StepNames.START + name;
+    return start.startsWith(StepNames.START + StepNames.RUN)
+        ? find(start)
+            .filter(it -> !ChildChecks.hasPayload(Started.Child.of(it.value())))
+            .isPresent()
+        : name.startsWith(StepNames.SLEEP) && !has(start);
+  }
+
+  /** Returns whether the handler has yet to come across an entry of data format 4. */
+  boolean hasOldUnreplayed() {
+    return !isReplayed()
+        && find(StepNames.UPGRADED)
+            .filter(mark -> entries.get(firstUnreplayed()).position() < mark.position())
+            .isPresent();
   }
 
   Optional<Entry> find(String name) {

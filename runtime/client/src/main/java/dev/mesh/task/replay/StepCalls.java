@@ -181,7 +181,9 @@ abstract class StepCalls implements DurableSteps {
     history.replay(entry);
     // A history of data format 4 has the outcome without the start.
     boolean isNew = !history.has(start) && !history.has(entry);
-    if (isNew) {
+    if (isNew && entry.startsWith(StepNames.RUN) && history.hasOldUnreplayed()) {
+      throw new UnstoredFailure(entry, history);
+    } else if (isNew) {
       flow.beginNew(start);
     }
     return isNew;
