@@ -90,6 +90,29 @@ class ChangedCodeTest extends KitFixture {
     assertContains("cannot use 'pay'", error("t"));
   }
 
+  private record Receipt(String id, int cents) {}
+
+  private record LongerReceipt(String id, int cents, int tax) {}
+
+  private record RenamedReceipt(String id, int price) {}
+
+  @Test
+  void aResultOrTheTypeOfAChildMayGetAFieldButNotRenameOne() {
+    handle("mail", steps -> "sent");
+    beginWith(
+        steps -> {
+          steps.run(Task.of("mail", steps.step("pay", Receipt.class, () -> new Receipt("a", 5))));
+          return steps.signal("packed");
+        });
+    deploy(steps -> steps.step("pay", RenamedReceipt.class, () -> null));
+    assertContains("it has the fields [cents], but the type has [price]", error("t"));
+    deploy(
+        steps ->
+            text(steps.run(Task.of("mail", steps.step("pay", LongerReceipt.class, () -> null)))));
+    kit.retry("t");
+    assertEquals("sent", result("t"));
+  }
+
   @Test
   void theWinnerOfARaceMustStayInIt() {
     beginWith(

@@ -12,8 +12,10 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
+import dev.mesh.json.MeshJson;
 import dev.mesh.memory.Change.Kind;
 import dev.mesh.memory.service.MemorySettings;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -111,6 +113,18 @@ class MemoryTest {
     refused(IllegalArgumentException.class, typed.get("k"));
     assertTrue(join(typed.delete("k")));
     assertTrue(join(typed.get("k")).isEmpty());
+  }
+
+  @Test
+  void anUpdateKeepsAFieldThatItsTypeDoesNotKnow() {
+    TypedMemory<Limits> typed = mesh.memory("newer", Limits.class);
+    String stored =
+        new String(MeshJson.write(new Limits(3, List.of())), StandardCharsets.UTF_8)
+            .replace("}", ",\"tier\":2}");
+    join(typed.bytes().put("k", bytes(stored)));
+    join(typed.update("k", new Limits(0, List.of()), old -> new Limits(4, List.of())));
+    assertEquals(
+        stored.replace('3', '4'), join(typed.bytes().get("k")).orElseThrow().value().asUtf8());
   }
 
   @Test
