@@ -2,6 +2,7 @@ package dev.mesh.callbacks;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -83,6 +84,20 @@ public final class Callbacks {
           return null;
         });
     return answer;
+  }
+
+  /**
+   * Returns an executor for the mesh's code that answers a batch of calls, and never blocks. The
+   * code's thread goes on with the callbacks, which saves a change of threads.
+   *
+   * @param fallback runs the code while no callback thread can
+   */
+  public Executor forAnswers(Executor fallback) {
+    return answers -> {
+      if (!lane.tryRunFirst(answers)) {
+        fallback.execute(answers);
+      }
+    };
   }
 
   /** Runs the application's code on a callback thread, and returns its result. */

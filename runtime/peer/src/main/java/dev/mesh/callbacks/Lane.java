@@ -68,22 +68,51 @@ public final class Lane implements Executor {
     return threads + waiting.size() > maxThreads;
   }
 
+  /**
+   * Runs short code that adds work to this lane, on the thread that then begins with that work.
+   * Returns false instead if the lane cannot wake a thread now.
+   */
+  boolean tryRunFirst(Runnable producer) {
+    return reserveThread()
+        && start(
+            () -> {
+              try {
+                producer.run();
+              } finally {
+                drain();
+              }
+            });
+  }
+
   private void wakeThread() {
     synchronized (this) {
-      if (isWaking || waiting.isEmpty() || threads == maxThreads) {
+      if (waiting.isEmpty() || !reserveThread()) {
         return;
       }
-      isWaking = true;
-      threads++;
     }
+    start(this::drain);
+  }
+
+  private synchronized boolean reserveThread() {
+    if (isWaking || threads == maxThreads) {
+      return false;
+    }
+    isWaking = true;
+    threads++;
+    return true;
+  }
+
+  private boolean start(Runnable reserved) {
     try {
-      pool.execute(this::drain);
+      pool.execute(reserved);
+      return true;
     } catch (OutOfMemoryError noThread) {
       synchronized (this) {
         isWaking = false;
         threads--;
       }
       LOG.error("Callbacks wait for a thread; raise the process's limit of threads", noThread);
+      return false;
     }
   }
 

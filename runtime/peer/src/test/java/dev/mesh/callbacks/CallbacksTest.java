@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -94,6 +95,26 @@ class CallbacksTest {
     return depth == 0
         ? 0
         : 1 + join(afterAnswer(() -> afterAnswer(() -> nest(depth - 1))).thenCompose(it -> it));
+  }
+
+  @Test
+  void aBatchOfAnswersRunsWhileCallbacksBlock() {
+    Executor answers = callbacks.forAnswers(Runnable::run);
+    for (int i = 0; i < 2 * THREADS; i++) {
+      CompletableFuture<Void> call = new CompletableFuture<>();
+      callbacks
+          .relay(call)
+          .thenRun(
+              () -> {
+                blocked.incrementAndGet();
+                gate.join();
+              });
+      answers.execute(() -> call.complete(null));
+      join(call);
+    }
+    await().atMost(TIMEOUT).until(() -> blocked.get() == THREADS);
+    gate.complete(null);
+    await().atMost(TIMEOUT).until(() -> blocked.get() == 2 * THREADS);
   }
 
   @Test

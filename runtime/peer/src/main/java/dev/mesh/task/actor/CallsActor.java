@@ -1,5 +1,6 @@
 package dev.mesh.task.actor;
 
+import dev.mesh.callbacks.Callbacks;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
@@ -40,7 +41,8 @@ final class CallsActor extends BatchingActor {
     super(context);
     long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_PARTS;
     this.router = router;
-    this.callers = new PendingCalls(context.getSystem().executionContext());
+    this.callers =
+        new PendingCalls(Callbacks.SHARED.forAnswers(context.getSystem().executionContext()));
     this.calls = new CallQueues(peer.ledgers(), maxBytes, numbers, callers::answer);
     this.leaders =
         new Leaders(
