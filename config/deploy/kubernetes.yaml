@@ -68,6 +68,8 @@ spec:
     metadata:
       labels: { app: mesh }
     spec:
+      # Longer than mesh.node.grace-period, mesh.node.leave-timeout and the hook before-stop together.
+      terminationGracePeriodSeconds: 90
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

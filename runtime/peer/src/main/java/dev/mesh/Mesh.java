@@ -93,7 +93,7 @@ public final class Mesh implements Extension, LockFactory {
     this.peer = PeerStart.run(system);
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
-    DeferredTasks deferred = new DeferredTasks(calls, DeferredTasks.TIMEOUT, this::waitReason);
+    DeferredTasks deferred = new DeferredTasks(system, DeferredTasks.TIMEOUT, this::waitReason);
     this.tasks = FACADE.wrap(deferred);
     this.gossip = FACADE.wrap(OldGossipLimits.around(peer.gossip(), system.settings().config()));
     this.operator = new OperatorCalls(system, peer);

@@ -31,7 +31,7 @@ public final class MeshOfOne implements AutoCloseable {
             pekko.actor.provider = cluster
             pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
             pekko.remote.artery.advanced.maximum-frame-size = 1 MiB
-            mesh { manage-cluster = on, expect = 1 }
+            mesh { manage-cluster = on, expect = 1, node.grace-period = 0s }
             """)
         .withFallback(ConfigFactory.parseString("mesh.data-dir = \"" + folder + "\""))
         .withFallback(ConfigFactory.load());

@@ -177,8 +177,31 @@ public final class Worker {
   }
 
   /**
-   * Gives all open tasks back to the ledger, because this peer stops. From now on, the peer offers
-   * no slots, and refuses awards that are still on their way.
+   * Gives back the tasks that have not started, because this peer stops; running ones go on. From
+   * now on, the peer offers no slots, and refuses awards that are still on their way.
+   *
+   * @param withdraw as for {@link #receive}
+   */
+  public void finish(Predicate<AwardId> withdraw) {
+    stopping = true;
+    offer.close();
+    for (HeldTask item : List.copyOf(items.values())) {
+      if (item.result.isEmpty() && (arrived.remove(item.award) || withdraw.test(item.id()))) {
+        remove(item);
+        held--;
+        refuse(item.award, item.ledger, "the peer stops");
+      }
+    }
+  }
+
+  /** Returns whether this peer stops, holds no task, and the ledgers have confirmed all results. */
+  public boolean hasFinished() {
+    return stopping && items.isEmpty();
+  }
+
+  /**
+   * Gives all open tasks back to the ledger, also running ones. Closes the offer like {@link
+   * #finish}.
    *
    * @return the runs to stop
    */

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.BinaryReader;
@@ -208,6 +209,25 @@ class WorkerTest {
     WorkerReport report = worker.report(0, 0).orElseThrow();
     assertEquals(
         List.of("x", "y", "z"), report.returned().stream().map(it -> it.id()).sorted().toList());
+  }
+
+  @Test
+  void finishesItsRunningTaskAndReturnsTheOthers() {
+    order(award("running", 1), award("queued", 2));
+    start("running", 1);
+    order(award("arrived", 3));
+    worker.finish(queue::remove);
+    order(award("late", 4));
+    assertEquals(List.of(), worker.takeAwards());
+    assertEquals(
+        List.of("arrived", "late", "queued"),
+        worker.report(0, 0).orElseThrow().returned().stream().map(it -> it.id()).sorted().toList());
+
+    worker.ended(new Result("running", 1, 0, Outcome.SUCCESS, Bytes.EMPTY), 0, 0);
+    assertFalse(worker.hasFinished(), "the result may still get lost");
+    order(List.of(), List.of(new AwardId("running", 1)), List.of());
+    assertTrue(worker.hasFinished());
+    assertEquals(0, worker.waiting());
   }
 
   @Test

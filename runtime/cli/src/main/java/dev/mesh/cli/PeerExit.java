@@ -4,7 +4,6 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.node.MeshNode;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +18,7 @@ final class PeerExit {
 
   static void install(MeshNode node) {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> onShutdown(node), "mesh-stop"));
+    SecondSignal.install(node::endGracePeriod);
     Thread.setDefaultUncaughtExceptionHandler(PeerExit::onUncaught);
   }
 
@@ -32,10 +32,7 @@ final class PeerExit {
       LOG.error("This peer is stopping because of a fatal error, or a call of System.exit");
       Runtime.getRuntime().halt(ExitCode.FAILED);
     }
-    CompletableFuture.runAsync(node::close)
-        .completeOnTimeout(null, node.stopTimeout().toMillis(), TimeUnit.MILLISECONDS)
-        .handle((done, failure) -> null)
-        .join();
+    node.closeBeforeExit();
     Runtime.getRuntime().halt(ended.isCompletedExceptionally() ? ExitCode.FAILED : ExitCode.DONE);
   }
 

@@ -31,11 +31,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.BootstrapSetup;
@@ -60,8 +59,8 @@ public final class MeshNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MeshNode.class);
 
   /**
-   * How long a stop may take. The process must exit within 3 s of a TERM signal, and the JVM's
-   * shutdown needs the rest of that time.
+   * How long a stop may take once the peer hands over. The process must exit within 3 s, and the
+   * JVM's shutdown needs the rest of that time.
    */
   private static final Duration STOP_TIMEOUT = Duration.ofMillis(2400);
 
@@ -75,6 +74,7 @@ public final class MeshNode implements AutoCloseable {
   private final ExecutorService lifecycle =
       Executors.newSingleThreadExecutor(new DefaultThreadFactory("mesh-node", true));
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final CompletableFuture<Void> handingOver = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private volatile boolean isAborted;
   private Optional<RemotingProxy> proxy = Optional.empty();
@@ -262,9 +262,10 @@ public final class MeshNode implements AutoCloseable {
   }
 
   /**
-   * Stops the peer and returns when it has stopped. The peer hands over its leaderships, answers
-   * running requests and leaves the Pekko cluster, but it stays registered and keeps its data. With
-   * {@code mesh.node.leave-on-stop} it leaves the mesh for good first.
+   * Stops the peer and returns when it has stopped. The peer lets running tasks finish for {@code
+   * mesh.node.grace-period}, hands over its leaderships, answers running requests and leaves the
+   * Pekko cluster, but it stays registered and keeps its data. With {@code mesh.node.leave-on-stop}
+   * it leaves the mesh for good first.
    */
   @Override
   public void close() {
@@ -281,12 +282,25 @@ public final class MeshNode implements AutoCloseable {
     close();
   }
 
+  /** Makes a stop give the running tasks to other peers now, instead of waiting for their end. */
+  public void endGracePeriod() {
+    mesh().ifPresent(it -> Peer.get(it.system()).stop().endGracePeriod());
+  }
+
   /**
-   * Returns how long to wait for {@link #close} before the process is halted. Halting then is safe:
-   * the data on disk is always consistent, and the other peers know that this peer is stopping.
+   * Stops the peer like {@link #close}, but returns early if the last steps take too long. Halting
+   * the process then is safe: the data on disk is always consistent, and the other peers know that
+   * this peer is stopping.
    */
-  public Duration stopTimeout() {
-    return STOP_TIMEOUT.plus(settings.stopDelay());
+  public void closeBeforeExit() {
+    end(null);
+    Executor overdue =
+        CompletableFuture.delayedExecutor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture.anyOf(ended, handingOver.thenRunAsync(() -> {}, overdue))
+        .completeOnTimeout(
+            null, STOP_TIMEOUT.plus(settings.stopDelay()).toMillis(), TimeUnit.MILLISECONDS)
+        .handle((done, failure) -> null)
+        .join();
   }
 
   private void end(Throwable cause) {
@@ -314,35 +328,24 @@ public final class MeshNode implements AutoCloseable {
       reported.join(); // the hook may still use this peer
     }
     Mesh last = mesh().orElse(null);
-    if (last != null && isOrderly && settings.leaveOnStop()) {
-      leave(last);
-    }
-    CompletionStage<Void> answered = server.stop();
     if (last != null && isAborted) {
+      stopServer();
       last.system().terminate();
       last.system().getWhenTerminated().toCompletableFuture().join();
     } else if (last != null && !last.system().whenTerminated().isCompleted()) {
-      SystemStop.shutDown(last.system(), answered);
+      if (!isOrderly) {
+        Peer.get(last.system()).stop().abandon();
+      }
+      SystemStop.shutDown(last.system(), settings.stop().maxDelay(), this::stopServer);
     }
-    answered.toCompletableFuture().join();
+    stopServer().toCompletableFuture().join();
     proxy.ifPresent(RemotingProxy::close);
     reported.join();
     store.close();
   }
 
-  private void leave(Mesh last) {
-    LOG.info("Leaving the mesh: copying this peer's replicas to other peers");
-    try {
-      last.leave()
-          .toCompletableFuture()
-          .get(settings.leaveTimeout().toMillis(), TimeUnit.MILLISECONDS)
-          .ifPresentOrElse(
-              why -> LOG.info("Stopping without leaving the mesh: {}", why),
-              () -> LOG.info("This peer has left the mesh"));
-    } catch (TimeoutException | ExecutionException | InterruptedException e) {
-      LOG.warn(
-          "Stopping before this peer has left the mesh, after {} (mesh.node.leave-timeout)",
-          settings.leaveTimeout());
-    }
+  private CompletionStage<Void> stopServer() {
+    handingOver.complete(null);
+    return server.stop();
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.node;
 
+import dev.mesh.peer.GracefulStop;
+import dev.mesh.peer.Peer;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.time.Duration;
@@ -8,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -51,20 +54,28 @@ final class SystemStop {
         .collect(Collectors.joining());
   }
 
-  /** Shuts a system down after the HTTP server has {@code answered} its running requests. */
-  static void shutDown(ActorSystem<?> system, CompletionStage<Void> answered) {
+  /**
+   * Runs the coordinated shutdown, and with it the peer's {@link GracefulStop}.
+   *
+   * @param maxDelay the longest time that the peer may wait before it hands over
+   * @param onHandOver stops the HTTP server; the shutdown goes on when its stage has completed
+   */
+  static void shutDown(
+      ActorSystem<?> system, Duration maxDelay, Supplier<CompletionStage<Void>> onHandOver) {
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    CompletionStage<Void> finished = Peer.get(system).stop().finished();
     shutdown.addTask(
-        CoordinatedShutdown.PhaseServiceRequestsDone(),
+        GracefulStop.PHASE,
         "mesh-http",
-        () -> answered.thenApply(done -> Done.getInstance()));
+        () -> finished.thenCompose(done -> onHandOver.get()).thenApply(done -> Done.getInstance()));
+    Duration timeout = TIMEOUT.plus(maxDelay);
     try {
       shutdown
           .runAll(CoordinatedShutdown.unknownReason())
           .toCompletableFuture()
-          .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+          .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException | InterruptedException e) {
-      LOG.warn("The actor system did not terminate within {}: {}", TIMEOUT, e.toString());
+      LOG.warn("The actor system did not terminate within {}: {}", timeout, e.toString());
     }
   }
 }

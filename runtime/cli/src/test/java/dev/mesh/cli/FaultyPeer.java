@@ -5,9 +5,11 @@ import dev.mesh.groups.link.EventLoop;
 import dev.mesh.node.MeshNode;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.server.PeerServer;
+import dev.mesh.task.Task;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -17,9 +19,10 @@ import picocli.CommandLine.Option;
 @Command(name = "up")
 final class FaultyPeer extends UpCommand {
   static final String STARTED = "the fault comes now";
+  static final String HANGS = "the handler hangs";
 
   enum Fault {
-    NONE,
+    HANDLER_HANGS,
     ERROR_IN_ACTORS,
     ERROR_IN_REPLICAS,
     ERROR_AT_START,
@@ -41,7 +44,7 @@ final class FaultyPeer extends UpCommand {
     Mesh mesh = node.mesh().orElseThrow();
     System.out.println(STARTED);
     switch (fault) {
-      case NONE -> {}
+      case HANDLER_HANGS -> hang(mesh.ready().toCompletableFuture().join());
       case ERROR_IN_ACTORS -> overflow(mesh.system().executionContext());
       case ERROR_IN_REPLICAS -> overflow(EventLoop.of(mesh.system()).join());
       case ERROR_AT_START -> throw new NoClassDefFoundError("Missing");
@@ -50,6 +53,17 @@ final class FaultyPeer extends UpCommand {
       case NO_MEMORY -> new Thread(() -> Arrays.fill(new long[1 << 30], 1)).start();
       case STORE_FAILS -> failStore(mesh.ready().toCompletableFuture().join());
     }
+  }
+
+  private static void hang(Mesh mesh) {
+    mesh.tasks()
+        .handle(
+            "hang",
+            task -> {
+              System.out.println(HANGS);
+              return new CompletableFuture<>();
+            });
+    mesh.tasks().enqueue(Task.of("hang"));
   }
 
   private static void overflow(Executor threads) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.cli.FaultyPeer.Fault;
 import dev.mesh.cli.client.Ports;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +26,7 @@ class PeerExitTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   @TempDir Path folder;
+  private final int httpPort = Ports.free();
   private Process peer;
 
   @AfterEach
@@ -34,9 +37,13 @@ class PeerExitTest {
   }
 
   @Test
-  void exitsWith0AfterTerm() throws Exception {
-    start(Fault.NONE);
-    await().atMost(PATIENCE).until(() -> log().contains(FaultyPeer.STARTED));
+  void waitsForItsTaskAfterTermAndExitsWith0AfterASecondOne() throws Exception {
+    start(Fault.HANDLER_HANGS);
+    await().atMost(PATIENCE).until(() -> log().contains(FaultyPeer.HANGS));
+    await().atMost(PATIENCE).until(() -> statusOf("/v1/ready") == 200);
+    peer.destroy();
+    await().atMost(PATIENCE).until(() -> statusOf("/v1/ready") == 503);
+    assertEquals(200, statusOf("/v1/tasks"));
     peer.destroy();
     assertEquals(0, exitCode(), log());
   }
@@ -81,16 +88,22 @@ class PeerExitTest {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-Djava.io.tmpdir=" + folder,
+                "-Dmesh.node.grace-period=1h",
                 "-cp",
                 System.getProperty("java.class.path"),
                 FaultyPeer.class.getName(),
                 "--fault=" + fault,
                 "--data=" + folder.resolve("data"),
-                "--http=0",
+                "--http=" + httpPort,
                 "--port=" + Ports.free())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("log").toFile())
             .start();
+  }
+
+  private int statusOf(String path) throws IOException {
+    URI uri = URI.create("http://127.0.0.1:" + httpPort + path);
+    return ((HttpURLConnection) uri.toURL().openConnection()).getResponseCode();
   }
 
   private int exitCode() throws Exception {

@@ -30,6 +30,8 @@ public record TestNode(MeshNode node) implements AutoCloseable {
         Map.of(
             "mesh.data-dir",
             folder.toString(),
+            "mesh.node.grace-period",
+            "0s",
             "mesh.http.port",
             0,
             "pekko.remote.artery.canonical.port",

@@ -9,7 +9,6 @@ import dev.mesh.groups.link.ActorProxy;
 import dev.mesh.groups.link.LinkResolver;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.groups.link.ServiceMessages;
-import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.raftlog.HeldReplicas;
 import dev.mesh.persistence.raftlog.HeldReplicas.Held;
@@ -188,7 +187,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
                 routers.all(),
                 local,
                 environment.host()::writeRefusal,
-                OpenCalls.get(context.getSystem()),
+                context.getSystem(),
                 environment.settings().calls().timeout()));
   }
 
@@ -283,17 +282,17 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
                   ? reason
                   : reason.substring(0, MAX_REASON_LENGTH) + "...");
       LOG.error(
-          "This peer has stopped its replica of {}: {}. Restart the peer with a build that knows the"
-              + " command, usually the build of the other peers. Keep the data folder: the replica"
-              + " goes on from that entry",
+          "This peer has stopped its replica of {}: {}. Restart the peer with a build that knows"
+              + " the command, usually the build of the other peers. Keep the data folder: the"
+              + " replica goes on from that entry",
           group,
           reason,
           cause);
     } else {
       LOG.error(
           "This peer's replica of {} cannot be read or applied: {}. It takes no part in the group,"
-              + " and will be replaced by a copy once two other members are up to date; 'mesh status'"
-              + " says if that is impossible",
+              + " and will be replaced by a copy once two other members are up to date; 'mesh"
+              + " status' says if that is impossible",
           group,
           cause.getMessage(),
           cause);

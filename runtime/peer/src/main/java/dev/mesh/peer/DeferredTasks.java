@@ -1,5 +1,6 @@
 package dev.mesh.peer;
 
+import dev.mesh.groups.calls.CallsUnderWay;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.PeerId;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The {@link Tasks} of a peer that may not be ready yet. Keeps handlers and calls until {@link
@@ -42,6 +44,7 @@ public final class DeferredTasks implements Tasks {
   static final int MAX_WAITING = 10_000;
 
   private final OpenCalls calls;
+  private final CallsUnderWay.Counter underWay;
   private final Duration timeout;
   private final Supplier<String> waitReason;
   private final Map<String, TaskHandler> handlers = new HashMap<>();
@@ -54,8 +57,9 @@ public final class DeferredTasks implements Tasks {
   /**
    * @param waitReason returns what the peer is waiting for
    */
-  public DeferredTasks(OpenCalls calls, Duration timeout, Supplier<String> waitReason) {
-    this.calls = calls;
+  public DeferredTasks(ActorSystem<?> system, Duration timeout, Supplier<String> waitReason) {
+    this.calls = OpenCalls.get(system);
+    this.underWay = CallsUnderWay.get(system).toTasks();
     this.timeout = timeout;
     this.waitReason = waitReason;
   }
@@ -75,11 +79,11 @@ public final class DeferredTasks implements Tasks {
     if (!isForwarding) {
       synchronized (this) {
         if (target == null) {
-          return awaitTurn().thenCompose(request);
+          return underWay.add(awaitTurn().thenCompose(request));
         }
       }
     }
-    return request.apply(target);
+    return underWay.add(request.apply(target));
   }
 
   private CompletionStage<Tasks> awaitTurn() {

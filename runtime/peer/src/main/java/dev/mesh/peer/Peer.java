@@ -13,6 +13,7 @@ import dev.mesh.peer.operations.OperatorServices;
 import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.MeshSettings;
+import dev.mesh.peer.settings.StopSettings;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
@@ -33,9 +34,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import org.apache.pekko.Done;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -55,9 +53,6 @@ public final class Peer implements Extension {
         }
       };
 
-  /** How long the shutdown of the actor system waits for other peers to take over leaderships. */
-  private static final long RETIRE_MILLIS = 1000;
-
   private final OpenCalls calls;
   private final MeshSettings settings;
   private final MeshEvents events;
@@ -73,10 +68,12 @@ public final class Peer implements Extension {
   private final DecisionService decisions;
   private final EvidenceLog evidence;
   private final Optional<PbftService> pbft;
+  private final GracefulStop stop;
 
   private Peer(ActorSystem<?> system) {
     this.calls = OpenCalls.get(system);
     this.settings = MeshSettings.of(system.settings().config());
+    StopSettings stopSettings = StopSettings.of(system.settings().config());
     settings.checkFrameSize(system.settings().config());
     Store store = StoreExtension.get(system).store();
     PeerId self = selfIn(store, settings);
@@ -122,7 +119,8 @@ public final class Peer implements Extension {
                     actors)),
             PeerRefs.guardian(incarnation),
             Props.empty());
-    retireAtShutdown(CoordinatedShutdown.get(system));
+    this.stop = new GracefulStop(system, stopSettings, this, guardian);
+    stop.register();
     actors.spawn(
         ExpiryKeeper.create(
             settings.memory(),
@@ -144,26 +142,6 @@ public final class Peer implements Extension {
         .get(EventsSetup.class)
         .map(EventsSetup::events)
         .orElseGet(() -> new MeshEvents(InstantSource.system()));
-  }
-
-  /** Hands tasks and leaderships over while the system leaves the cluster. */
-  private void retireAtShutdown(CoordinatedShutdown shutdown) {
-    CompletableFuture<Void> retired =
-        calls.open((why, uncertain) -> new IllegalStateException(why));
-    shutdown.addTask(
-        CoordinatedShutdown.PhaseBeforeServiceUnbind(),
-        "mesh-retires",
-        () -> {
-          guardian.tell(new PeerGuardian.Retire(retired));
-          return CompletableFuture.completedStage(Done.getInstance());
-        });
-    shutdown.addTask(
-        CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
-        "mesh-has-retired",
-        () ->
-            retired
-                .completeOnTimeout(null, RETIRE_MILLIS, TimeUnit.MILLISECONDS)
-                .handle((done, ended) -> Done.getInstance()));
   }
 
   /**
@@ -191,6 +169,10 @@ public final class Peer implements Extension {
 
   public PeerLifecycle lifecycle() {
     return lifecycle;
+  }
+
+  public GracefulStop stop() {
+    return stop;
   }
 
   public MeshSettings settings() {

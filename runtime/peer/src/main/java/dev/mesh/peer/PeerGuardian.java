@@ -65,6 +65,13 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   record Leave(CompletableFuture<Optional<String>> outcome) implements Command {}
 
   /**
+   * Begins a stop: this peer takes no new tasks.
+   *
+   * @param done completes when the running tasks have ended, and their results are stored
+   */
+  record FinishTasks(CompletableFuture<Void> done) implements Command {}
+
+  /**
    * Prepares a stop: other peers take over the tasks and leaderships of this peer. This peer stays
    * registered.
    *
@@ -180,6 +187,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .onMessage(Discovered.class, this::onDiscovered)
         .onMessage(Judged.class, this::onJudged)
         .onMessage(Leave.class, this::onLeave)
+        .onMessage(FinishTasks.class, this::onFinishTasks)
         .onMessage(Retire.class, this::onRetire)
         .onMessage(IsUp.class, this::onUp)
         .onMessage(ClockSettled.class, settled -> serveIfReady())
@@ -295,12 +303,17 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .complete(Optional.of("this peer is still starting, or reaches no majority of its mesh"));
   }
 
+  private Behavior<Command> onFinishTasks(FinishTasks finish) {
+    tasks.ifPresentOrElse(it -> it.finish(finish.done()), () -> finish.done().complete(null));
+    return this;
+  }
+
   /**
    * Announces the stop to all peers at once, so that none gives this peer another task or
    * leadership.
    */
   private Behavior<Command> onRetire(Retire retire) {
-    protocols.announceStop();
+    protocols.announceStop(members.view().members());
     tasks.ifPresent(TaskService::giveBack);
     environment.services().shards().retire();
     groups.ifPresentOrElse(

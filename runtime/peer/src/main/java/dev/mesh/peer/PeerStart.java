@@ -40,7 +40,6 @@ public final class PeerStart implements Extension {
     StoreExtension store = StoreExtension.get(system);
     UnusedSettings.Situation situation =
         new UnusedSettings.Situation(
-            isLaunched,
             http,
             !isLaunched && store.isGiven(),
             peer.state().self(),

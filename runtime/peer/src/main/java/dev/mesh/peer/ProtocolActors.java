@@ -23,8 +23,10 @@ import dev.mesh.protocols.reputation.ReputationRecorder;
 import dev.mesh.security.PeerKeys;
 import dev.mesh.task.RunningHandler;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -103,10 +105,16 @@ final class ProtocolActors {
             ReplicaManager.dispatcher()));
   }
 
-  /** Tells the discovery of all other peers that this peer stops. */
-  void announceStop() {
+  /**
+   * Tells the discovery of all other peers that this peer stops.
+   *
+   * @param members the peers in the cluster; a new one may not be registered yet
+   */
+  void announceStop(Set<PeerId> members) {
+    Set<PeerId> all = new HashSet<>(members);
+    all.addAll(peer.state().registry());
     DiscoveryActor.PeerStops stops = new DiscoveryActor.PeerStops(peer.id(), peer.incarnation());
-    for (PeerId other : peer.state().registry()) {
+    for (PeerId other : all) {
       if (!other.equals(peer.id())) {
         peer.refs()
             .<DiscoveryActor.Command>at(other, PeerActor.DISCOVERY)

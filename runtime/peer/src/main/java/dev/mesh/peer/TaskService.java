@@ -55,6 +55,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -264,6 +265,16 @@ final class TaskService {
 
   RunningHandler handlerOf(String task) {
     return executions.handlerOf(task);
+  }
+
+  /** Refuses new tasks, and completes {@code done} when the running ones have ended. */
+  void finish(CompletableFuture<Void> done) {
+    stopping = true;
+    if (started.isPresent()) {
+      actors.finish(done);
+    } else {
+      done.complete(null);
+    }
   }
 
   /** Gives open tasks back to the ledger, and refuses new ones. */

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.MeshOfOne;
-import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
@@ -41,7 +40,7 @@ class DeferredTasksTest {
   }
 
   private DeferredTasks deferred(Duration timeout) {
-    return new DeferredTasks(OpenCalls.get(app.system()), timeout, () -> "no seed answers");
+    return new DeferredTasks(app.system(), timeout, () -> "no seed answers");
   }
 
   private static TasksException failure(CompletionStage<?> call) {

@@ -34,7 +34,8 @@ final class StatusRoutes {
    * peer accepts work.
    */
   private Response ready() {
-    boolean isReady = mesh.health().mode() == PeerMode.NORMAL && mesh.tasks().isPresent();
+    boolean isReady =
+        mesh.health().mode() == PeerMode.NORMAL && mesh.tasks().isPresent() && mesh.isStaying();
     Response response =
         JsonResponses.json(isReady ? 200 : 503, JsonResponses.object().put("ready", isReady));
     return isReady ? response : response.withHeader("Retry-After", "1");

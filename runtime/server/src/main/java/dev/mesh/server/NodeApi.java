@@ -84,6 +84,13 @@ final class NodeApi implements MeshApi {
   }
 
   @Override
+  public boolean isStaying() {
+    return node.mesh()
+        .filter(it -> dev.mesh.peer.Peer.get(it.system()).stop().hasBegun())
+        .isEmpty();
+  }
+
+  @Override
   public MeshEvents events() {
     return node.events();
   }

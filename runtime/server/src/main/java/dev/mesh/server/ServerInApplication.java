@@ -5,6 +5,7 @@ import dev.mesh.Mesh;
 import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
 import dev.mesh.peer.EmbeddedServer;
+import dev.mesh.peer.GracefulStop;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.StoreExtension;
@@ -49,7 +50,7 @@ public final class ServerInApplication implements EmbeddedServer {
             peer.events(),
             Hooks.of(config));
     server.start(HttpSettings.of(config));
-    stopWith(system, server);
+    stopWith(system, peer.stop(), server);
     LOG.info("The peer {} serves HTTP at {}", peer.state().self(), server.http().url());
     server
         .http()
@@ -59,15 +60,22 @@ public final class ServerInApplication implements EmbeddedServer {
     system
         .dispatchers()
         .lookup(DispatcherSelector.blocking())
-        .execute(() -> serve(Mesh.get(system), server));
+        .execute(() -> serve(Mesh.get(system), peer.stop(), server));
   }
 
-  private static void stopWith(ActorSystem<?> system, PeerServer server) {
-    CoordinatedShutdown.get(system)
-        .addTask(
-            CoordinatedShutdown.PhaseBeforeServiceUnbind(),
-            "mesh-http",
-            () -> stop(server, true).thenApply(done -> Done.getInstance()));
+  private static void stopWith(ActorSystem<?> system, GracefulStop stop, PeerServer server) {
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseBeforeServiceUnbind(),
+        "mesh-last-report",
+        () -> server.stopRecording(true).thenApply(done -> Done.getInstance()));
+    shutdown.addTask(
+        GracefulStop.PHASE,
+        "mesh-http",
+        () ->
+            stop.finished()
+                .thenComposeAsync(done -> stop(server, true))
+                .thenApply(done -> Done.getInstance()));
     // A system can end without the coordinated shutdown, and its successor needs the port.
     Runnable close =
         () -> {
@@ -84,13 +92,17 @@ public final class ServerInApplication implements EmbeddedServer {
     }
   }
 
-  private static void serve(Mesh mesh, PeerServer server) {
+  private static void serve(Mesh mesh, GracefulStop stop, PeerServer server) {
     server.serve(mesh);
     mesh.left()
         .thenRunAsync(
             () -> {
+              if (stop.hasBegun()) {
+                return;
+              }
               LOG.warn(
-                  "The peer {} has left the mesh, and closes its HTTP port; the application should now terminate this actor system",
+                  "The peer {} has left the mesh, and closes its HTTP port; the application should"
+                      + " now terminate this actor system",
                   mesh.self());
               stop(server, true);
             });

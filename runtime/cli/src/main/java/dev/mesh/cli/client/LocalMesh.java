@@ -135,7 +135,7 @@ public final class LocalMesh {
       Files.createDirectories(dataOf(member));
       Files.writeString(
           configOf(member),
-          "mesh.tasks.execution-log = "
+          "mesh.node.grace-period = 1s\nmesh.tasks.execution-log = "
               + ConfigValueFactory.fromAnyRef(executionLogOf(member).toString()).render()
               + "\n"
               + settings);

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The replicated log as this peer's actors use it. A command goes straight to the group's replica
@@ -25,6 +26,7 @@ public final class RoutedLog implements ReplicatedLog {
   private final Map<GroupId, LocalReplica> replicas;
   private final Supplier<Optional<String>> writeRefusal;
   private final OpenCalls calls;
+  private final CallsUnderWay.Counter underWay;
   private final Duration callTimeout;
 
   /**
@@ -38,12 +40,13 @@ public final class RoutedLog implements ReplicatedLog {
       Map<GroupId, ActorRef<GroupRouter.Command>> routers,
       Map<GroupId, LocalReplica> replicas,
       Supplier<Optional<String>> writeRefusal,
-      OpenCalls calls,
+      ActorSystem<?> system,
       Duration callTimeout) {
     this.routers = routers;
     this.replicas = replicas;
     this.writeRefusal = writeRefusal;
-    this.calls = calls;
+    this.calls = OpenCalls.get(system);
+    this.underWay = CallsUnderWay.get(system).toGroups();
     this.callTimeout = callTimeout;
   }
 
@@ -84,7 +87,7 @@ public final class RoutedLog implements ReplicatedLog {
   }
 
   private LocalCall open(Kind kind, long atLeast, Bytes bytes) {
-    return calls.open(new LocalCall(kind, atLeast, bytes), callTimeout);
+    return underWay.add(calls.open(new LocalCall(kind, atLeast, bytes), callTimeout));
   }
 
   private CompletionStage<Applied> route(GroupId group, LocalCall call) {

@@ -48,11 +48,7 @@ public final class UnusedSettings {
    * @param founders how many peers founded the mesh; empty if this peer belongs to no mesh yet
    */
   public record Situation(
-      boolean isLaunched,
-      Http http,
-      boolean hasGivenStore,
-      PeerId self,
-      Optional<Integer> founders) {}
+      Http http, boolean hasGivenStore, PeerId self, Optional<Integer> founders) {}
 
   private final Config config;
   private final Config defaults = ConfigFactory.defaultReference(getClass().getClassLoader());
@@ -77,7 +73,8 @@ public final class UnusedSettings {
 
   private void findForKindOfPeer(Situation peer) {
     String noModule =
-        "mesh-server is not on the class path; add the dependency dev.mesh:mesh-server, or remove the setting";
+        "mesh-server is not on the class path; add the dependency dev.mesh:mesh-server, or remove"
+            + " the setting";
     if (peer.http() == Http.NO_MODULE) {
       report(HTTP_PORT, noModule); // even the default value asks for a server
     }
@@ -86,18 +83,16 @@ public final class UnusedSettings {
         "http hooks security.insecure",
         peer.http() == Http.NO_MODULE
             ? noModule
-            : "this embedded peer has no HTTP server; set mesh.http.port and add the dependency dev.mesh:mesh-server, or remove the setting");
-    rule(
-        !peer.isLaunched(),
-        "node",
-        "this peer is embedded; call Mesh.leave() before the actor system terminates, and remove the setting");
+            : "this embedded peer has no HTTP server; set mesh.http.port and add the dependency"
+                  + " dev.mesh:mesh-server, or remove the setting");
     rule(
         peer.hasGivenStore(),
         "data-dir store",
         "the application has opened the store itself; remove the setting");
     rule(
         config.getString("mesh.zone").equals(Directory.WITNESS_ZONE),
-        "capabilities tasks.slots tasks.exec tasks.readable-folders tasks.execution-log tasks.notify.secret",
+        "capabilities tasks.slots tasks.exec tasks.readable-folders tasks.execution-log"
+            + " tasks.notify.secret",
         "a witness runs no tasks; remove the setting at this peer");
   }
 

@@ -18,6 +18,7 @@ import dev.mesh.task.service.TaskSettings;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -190,6 +191,14 @@ public final class TaskActors {
   /** Names the shards of hash placement that this peer hosts in the worker's standing bid. */
   public void updateShards(Set<Integer> hosted) {
     router.tellWorker(new WorkerActor.Hosts(hosted));
+  }
+
+  /**
+   * Takes no new tasks. Completes {@code done}, on the event loop, when the running ones have
+   * ended.
+   */
+  public void finish(CompletableFuture<Void> done) {
+    router.tellWorker(new WorkerActor.Finish(done));
   }
 
   /** Gives all open tasks back to the ledgers, because this peer stops. */

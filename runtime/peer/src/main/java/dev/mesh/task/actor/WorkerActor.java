@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.service.Executions;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
@@ -24,6 +25,9 @@ final class WorkerActor extends BatchingActor {
 
   /** Updates the shards that the standing bid names. */
   record Hosts(Set<Integer> shards) implements TaskMessage {}
+
+  /** Takes no new tasks, and completes {@code done} at {@link Worker#hasFinished}. */
+  record Finish(CompletableFuture<Void> done) implements TaskMessage {}
 
   enum Command implements TaskMessage {
     /** Gives all open tasks back to the ledgers, because this peer stops. */
@@ -46,6 +50,7 @@ final class WorkerActor extends BatchingActor {
   private final Worker worker;
   private final WorkerReporter runs;
   private final Leaders leaders;
+  private Optional<Finish> finish = Optional.empty();
 
   WorkerActor(
       ActorContext<TaskMessage> context,
@@ -76,6 +81,10 @@ final class WorkerActor extends BatchingActor {
       worker.offer(it.kinds(), it.capabilities(), it.open(), it.resources());
     } else if (message instanceof Hosts it) {
       worker.updateShards(it.shards());
+    } else if (message instanceof Finish it) {
+      runs.drain();
+      worker.finish(executions::withdraw);
+      finish = Optional.of(it);
     } else if (message == Command.GIVE_BACK) {
       runs.drain();
       worker.giveBack().forEach(executions::stop);
@@ -107,6 +116,9 @@ final class WorkerActor extends BatchingActor {
     parts
         .onLoad()
         .accept(new TaskActors.WorkerLoad(worker.running(), worker.waiting(), worker.moved()));
+    if (worker.hasFinished()) {
+      finish.ifPresent(it -> it.done().complete(null));
+    }
   }
 
   private void report(int ledger, long now) {

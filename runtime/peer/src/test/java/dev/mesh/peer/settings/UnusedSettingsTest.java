@@ -26,12 +26,12 @@ class UnusedSettingsTest {
 
   private static final Map<String, Situation> PEERS =
       Map.of(
-          "launched", new Situation(true, Http.SERVED, false, SELF, Optional.empty()),
-          "member", new Situation(true, Http.SERVED, false, SELF, Optional.of(3)),
-          "served", new Situation(false, Http.SERVED, false, SELF, Optional.empty()),
-          "no port", new Situation(false, Http.NO_PORT, false, SELF, Optional.empty()),
-          "no module", new Situation(false, Http.NO_MODULE, false, SELF, Optional.empty()),
-          "own store", new Situation(false, Http.NO_PORT, true, SELF, Optional.empty()));
+          "launched", new Situation(Http.SERVED, false, SELF, Optional.empty()),
+          "member", new Situation(Http.SERVED, false, SELF, Optional.of(3)),
+          "served", new Situation(Http.SERVED, false, SELF, Optional.empty()),
+          "no port", new Situation(Http.NO_PORT, false, SELF, Optional.empty()),
+          "no module", new Situation(Http.NO_MODULE, false, SELF, Optional.empty()),
+          "own store", new Situation(Http.NO_PORT, true, SELF, Optional.empty()));
 
   @ParameterizedTest
   @CsvSource(
@@ -43,8 +43,6 @@ class UnusedSettingsTest {
           no port   | http.max-body = 3 MiB              | set mesh.http.port
           no port   | http.max-wait = 2s                 | set mesh.http.port
           no port   | security.insecure = on             | set mesh.http.port
-          served    | node.leave-on-stop = on            | Mesh.leave()
-          served    | node.leave-on-stop = perhaps       | Mesh.leave()
           own store | store.max-log = 9 MiB              | opened the store
           member    | expect = 5                         | founded, with 3; set it to 0
           member    | peer-name = other                  | use the name 'peer'
@@ -73,7 +71,7 @@ class UnusedSettingsTest {
           served   | http.max-body = 2 MiB, hooks { after-job = [a], timeout = 9s }
           member   | expect = 3
           member   | expect = 0
-          launched | node { leave-on-stop = on, leave-timeout = 9s }
+          no port  | node { leave-on-stop = on, leave-timeout = 9s }
           launched | tasks.exec { allow = [a], timeout = 9s }
           launched | replication.dispatcher.thread-pool-executor.keep-alive-time = 9s
           launched | persistence.local.journal { recovery-event-timeout = 9s, event-adapters.a = b }
@@ -104,7 +102,8 @@ class UnusedSettingsTest {
     assertEquals(
         List.of(
             new SettingWarning(
-                "system properties: mesh.tasks.slot = 3 has no effect, because there is no such setting; did you mean mesh.tasks.slots?")),
+                "system properties: mesh.tasks.slot = 3 has no effect, because there is no such"
+                    + " setting; did you mean mesh.tasks.slots?")),
         UnknownKeys.check(property.withFallback(DEFAULTS)));
   }
 

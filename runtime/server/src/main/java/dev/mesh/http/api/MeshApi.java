@@ -80,6 +80,11 @@ public interface MeshApi {
         .completeOnTimeout(Optional.empty(), 2, TimeUnit.SECONDS);
   }
 
+  /** Returns false once the peer has begun to stop, although it still answers requests. */
+  default boolean isStaying() {
+    return true;
+  }
+
   /** Returns the schedules; empty while the peer starts. */
   Optional<Schedules> schedules();
 
