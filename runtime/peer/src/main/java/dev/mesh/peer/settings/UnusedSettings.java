@@ -84,7 +84,7 @@ public final class UnusedSettings {
         peer.http() == Http.NO_MODULE
             ? noModule
             : "this embedded peer has no HTTP server; set mesh.http.port and add the dependency"
-                  + " dev.mesh:mesh-server, or remove the setting");
+                + " dev.mesh:mesh-server, or remove the setting");
     rule(
         peer.hasGivenStore(),
         "data-dir store",

@@ -39,9 +39,9 @@ class SeveralWorkersTest {
   @TempDir static Path folder;
   private static List<Tasks> peers;
 
-  record OldOrder(String id) {}
+  record OldOrder(String id, int kilos) {}
 
-  record NewOrder(String id, String coupon) {}
+  record NewOrder(String id, double kilos, String coupon) {}
 
   @BeforeAll
   static void start() throws InterruptedException {
@@ -87,12 +87,15 @@ class SeveralWorkersTest {
   @Test
   void allTasksCompleteWithoutRetriesDuringARollingDeploy() throws InterruptedException {
     peers.get(1).handle("order", NewOrder.class, in -> order(in.task(), true));
-    run(List.of(Task.of("order", new OldOrder("shows that the ledger knows the new code"))));
+    run(List.of(Task.of("order", new OldOrder("shows that the ledger knows the new code", 1))));
     peers.get(0).handle("order", OldOrder.class, in -> order(in.task(), false));
     List<Task> orders = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      orders.add(Task.of("order", new OldOrder("o" + i)).id("old-" + i).retries(0));
-      orders.add(Task.of("order", new NewOrder("n" + i, "SALE")).id("new-" + i).retries(0));
+      orders.add(Task.of("order", new OldOrder("o" + i, 1)).id("old-" + i).retries(0));
+      // The old code skips the coupon, but passes on an order with a fraction.
+      boolean isWhole = i % 2 == 0;
+      NewOrder order = new NewOrder("n" + i, isWhole ? 1 : 1.5, "SALE");
+      orders.add(Task.of("order", order).id((isWhole ? "any-" : "new-") + i).retries(0));
     }
     for (TaskView order : run(orders)) {
       assertEquals(TaskStatus.COMPLETED, order.status(), order::toString);
