@@ -3,6 +3,7 @@ package dev.mesh.protocols.directory;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Quorum;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.Collection;
 import java.util.Collections;
@@ -109,8 +110,52 @@ public record Directory(
    */
   public static final String WITNESS_ZONE = "witness";
 
+  /**
+   * The zone of a launched witness in an application's mesh. Such a <i>guest</i> lacks the
+   * application's state machines, so it holds no replica of their groups.
+   */
+  public static final String GUEST_ZONE = "guest-witness";
+
+  /** The beginning of the names of the groups whose state machines every peer has. */
+  private static final String SERVICE_PREFIX = "mesh/";
+
   /** The name of each group that keeps tasks. Applications cannot use it. */
   public static final String LEDGER = "$tasks";
+
+  /** Returns whether the peers of a zone are witnesses. */
+  public static boolean isWitness(String zone) {
+    return zone.equals(WITNESS_ZONE) || zone.equals(GUEST_ZONE);
+  }
+
+  /** Returns whether the peers of a zone have the state machine of the group with this name. */
+  private static boolean canHold(String zone, String name) {
+    return !zone.equals(GUEST_ZONE)
+        || name.isEmpty()
+        || name.equals(LEDGER)
+        || name.startsWith(SERVICE_PREFIX);
+  }
+
+  /** Returns whether a registered peer has the state machine of a group. */
+  boolean canHold(PeerId peer, GroupId group) {
+    GroupEntry entry = groups.get(group);
+    return entry == null || canHold(peers.get(peer).zone(), entry.name());
+  }
+
+  /**
+   * Returns why a group must not be created now; empty if it may be, or exists. A new group's first
+   * voters may include guests, and it would never elect a leader without a majority of other peers.
+   */
+  public Optional<String> objectionToGroup(String name) {
+    Collection<String> zones = ringZones().values();
+    int able = (int) zones.stream().filter(zone -> canHold(zone, name)).count();
+    return able == zones.size()
+            || Quorum.isMajority(able, zones.size())
+            || groupNamed(name).isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            "only %d of %d peers can have the state machine '%s'; start another instance beside the witness"
+                .formatted(able, zones.size(), name));
+  }
 
   /** Returns the group of ledger 0. Its number comes after the sliced groups. */
   public GroupId ledger() {
@@ -129,7 +174,8 @@ public record Directory(
 
   /** Returns the number of replicas that a group should have among {@code peers} peers. */
   int replicasOf(GroupId group, int peers) {
-    int usual = ReplicaPlacement.replicationFactor(peers);
+    long unable = ringZones().keySet().stream().filter(peer -> !canHold(peer, group)).count();
+    int usual = ReplicaPlacement.replicationFactor(peers - (int) unable);
     return isLedger(group) ? Math.min(usual, ledgerReplicas) : usual;
   }
 

@@ -28,7 +28,7 @@ final class LedgerPlacement {
 
   private LedgerPlacement(Map<PeerId, String> zones) {
     this.zones = zones;
-    Predicate<String> isWitness = Directory.WITNESS_ZONE::equals;
+    Predicate<String> isWitness = Directory::isWitness;
     this.needsWitness = Set.copyOf(zones.values()).stream().filter(isWitness.negate()).count() == 2;
   }
 
@@ -92,6 +92,6 @@ final class LedgerPlacement {
   }
 
   private boolean isWitness(PeerId peer) {
-    return zones.get(peer).equals(Directory.WITNESS_ZONE);
+    return Directory.isWitness(zones.get(peer));
   }
 }

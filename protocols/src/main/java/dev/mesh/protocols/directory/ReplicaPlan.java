@@ -99,6 +99,7 @@ public final class ReplicaPlan {
     GroupEntry entry = directory.groups().get(group);
     lostRing
         .clockwise(group.toString())
+        .filter(peer -> directory.canHold(peer, group))
         .sorted(Comparator.comparing(peer -> entry == null || !entry.members().isVoter(peer)))
         .limit(count - target.size())
         .forEach(target::add);
@@ -109,10 +110,13 @@ public final class ReplicaPlan {
     // Between exactly two zones, the witness breaks the tie, so it keeps its place on the ring.
     long zones =
         directory.ringZones().values().stream()
-            .filter(it -> !it.equals(Directory.WITNESS_ZONE))
+            .filter(it -> !Directory.isWitness(it))
             .distinct()
             .count();
-    return ring.successors(group.toString(), zones == 2 ? count : ring.peers().size()).stream()
+    boolean breaksTie =
+        zones == 2 && ring.peers().stream().allMatch(peer -> directory.canHold(peer, group));
+    return ring.successors(group.toString(), breaksTie ? count : ring.peers().size()).stream()
+        .filter(peer -> directory.canHold(peer, group))
         .sorted(Comparator.comparing(this::isWitness))
         .limit(count)
         .toList();
@@ -210,7 +214,7 @@ public final class ReplicaPlan {
 
   private boolean isWitness(PeerId peer) {
     PeerEntry entry = directory.peers().get(peer);
-    return entry != null && entry.zone().equals(Directory.WITNESS_ZONE);
+    return entry != null && Directory.isWitness(entry.zone());
   }
 
   private boolean isLost(PeerId peer) {

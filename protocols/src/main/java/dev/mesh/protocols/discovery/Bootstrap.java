@@ -68,10 +68,7 @@ public final class Bootstrap {
     /** Log a warning. Emitted once for each message. */
     record Warn(String message) implements Effect {}
 
-    /**
-     * Log an error: this peer cannot continue until an operator helps. Emitted once for each
-     * message.
-     */
+    /** Stop: this peer cannot continue until an operator helps. Emitted once for each message. */
     record Stuck(String message) implements Effect {}
   }
 

@@ -30,6 +30,8 @@ import java.util.TreeSet;
  *   <li><b>Leave</b>: if the cluster has no majority of the registered peers, and a better (usually
  *       larger) cluster exists without this peer, the actor system is replaced. The new system
  *       joins the better cluster.
+ *   <li><b>Follow</b>: a follower ({@link DiscoverySettings#isFollower}) forms no cluster. Without
+ *       a majority, it leaves for any other cluster, and draws no other peer to its own.
  * </ul>
  */
 final class ClusterEntry {
@@ -39,6 +41,7 @@ final class ClusterEntry {
   private static final long FIRST_JOIN_RETRY_MILLIS = 1_000;
 
   private final long contactTimeoutMillis;
+  private final boolean isFollower;
   private final Contacts contacts;
 
   private Optional<FoundedMesh> mesh = Optional.empty();
@@ -70,6 +73,7 @@ final class ClusterEntry {
   ClusterEntry(PeerId self, DiscoverySettings settings, Contacts contacts) {
     this.self = self;
     this.contactTimeoutMillis = settings.contactTimeoutMillis();
+    this.isFollower = settings.isFollower();
     this.contacts = contacts;
   }
 
@@ -102,6 +106,11 @@ final class ClusterEntry {
         : registry;
   }
 
+  /** Returns whether this actor system has not been a member of a cluster yet. */
+  boolean isOutside() {
+    return cluster.standing() == Standing.OUTSIDE;
+  }
+
   /** Returns whether this peer is in a cluster with a majority of the registered peers. */
   boolean isSettled() {
     return mesh.isPresent() && isMajority(clusterMates());
@@ -124,7 +133,7 @@ final class ClusterEntry {
   ClusterReport report(Optional<PeerId> receiver) {
     return new ClusterReport(
         cluster.standing() == Standing.MEMBER,
-        mesh.isPresent() ? clusterMates() : List.of(),
+        mesh.isPresent() && (!isFollower || isSettled()) ? clusterMates() : List.of(),
         receiver.filter(cluster.members()::contains).isPresent(),
         vote);
   }
@@ -184,7 +193,9 @@ final class ClusterEntry {
       status = "joining the cluster through " + members.get(0);
       return List.of(new Effect.JoinCluster(members));
     }
-    if (!trying && mayForm(nowMillis)) {
+    if (isFollower) {
+      status = "waiting until the application has formed its cluster";
+    } else if (!trying && mayForm(nowMillis)) {
       triedAtMillis = OptionalLong.of(nowMillis);
       status = "forming the cluster";
       return List.of(new Effect.FormCluster());
@@ -258,7 +269,7 @@ final class ClusterEntry {
     Optional<Hello> better =
         hellosOfMesh().stream()
             .filter(this::isInOtherCluster)
-            .filter(hello -> isBetterThan(hello.cluster().registered(), own))
+            .filter(hello -> isFollower || isBetterThan(hello.cluster().registered(), own))
             .findFirst();
     if (better.isEmpty()) {
       outdoneSinceMillis = OptionalLong.empty();

@@ -110,6 +110,21 @@ final class Contacts {
     return new ArrayList<>(addresses);
   }
 
+  /** Returns the seeds and the addresses of {@code peers}, without this peer's own address. */
+  List<String> seedsAnd(Collection<PeerId> peers) {
+    Set<String> addresses = new LinkedHashSet<>(seeds);
+    peers.stream().filter(known::containsKey).forEach(it -> addresses.add(known.get(it).address()));
+    addresses.remove(self.address());
+    return List.copyOf(addresses);
+  }
+
+  /** Returns the seeds from which no message has come within the time-out. */
+  List<String> silentSeeds() {
+    List<String> silent = new ArrayList<>(seeds);
+    latestHellos().forEach(hello -> silent.remove(hello.sender().address()));
+    return silent;
+  }
+
   /** Returns whether a message has come from every address within the time-out. */
   boolean areAllHeard() {
     List<String> silent = addresses();

@@ -21,6 +21,7 @@ import java.util.Set;
  *
  * <ul>
  *   <li>which peers are refused: {@link HelloRules};
+ *   <li>when this peer gives up, because others refuse it: {@link JoinAttempt};
  *   <li>when to join, form or leave a cluster: {@link ClusterEntry};
  *   <li>which contacts are kept: {@link Contacts};
  *   <li>which generation of the mesh to follow: {@code compareGenerations}.
@@ -44,6 +45,13 @@ public final class Discovery {
     record Tick(long nowMillis) implements Input {}
 
     record HelloReceived(long nowMillis, Hello hello) implements Input {}
+
+    /**
+     * The host has found that this peer cannot join the cluster of another peer.
+     *
+     * @param wantsAnswer whether the other peer has asked for a hello
+     */
+    record Refused(long nowMillis, Refusal refusal, boolean wantsAnswer) implements Input {}
 
     /** This peer's {@link Bootstrap} has something new to announce. */
     record AnnouncementChanged(long nowMillis, Announcement announcement) implements Input {}
@@ -105,6 +113,9 @@ public final class Discovery {
     /** Stop: an operator has made the mesh forget this peer (see {@link FoundedMesh}). */
     record ForgottenByMesh(String why) implements Effect {}
 
+    /** Stop: this peer cannot join, and waiting cannot help. */
+    record GiveUp(Refusal refusal) implements Effect {}
+
     /** Log that a peer was refused. Each message is logged once. */
     record PeerRefused(PeerId peer, String message) implements Effect {}
   }
@@ -114,6 +125,7 @@ public final class Discovery {
   private final RandomSource random;
   private final Contacts contacts;
   private final ClusterEntry entry;
+  private final JoinAttempt attempt;
   private final HelloRules rules;
   private final OtherReleases otherReleases;
   private final RecentlyLogged refusals = new RecentlyLogged();
@@ -141,6 +153,7 @@ public final class Discovery {
     this.random = random;
     this.contacts = new Contacts(self, settings.seeds(), settings.contactTimeoutMillis());
     this.entry = new ClusterEntry(self.peer(), settings, contacts);
+    this.attempt = new JoinAttempt(self.peer(), settings.contactTimeoutMillis(), contacts, entry);
     this.rules = new HelloRules(self, settings.meshName());
     this.otherReleases = new OtherReleases(settings.contactTimeoutMillis());
     updateAnnouncement(announcement);
@@ -153,6 +166,11 @@ public final class Discovery {
       tick(it.nowMillis());
     } else if (input instanceof Input.HelloReceived it) {
       receive(it.hello(), it.nowMillis());
+    } else if (input instanceof Input.Refused it) {
+      attempt.onRefused(it.refusal(), it.nowMillis());
+      if (it.wantsAnswer()) {
+        greet(it.refusal().address(), false);
+      }
     } else if (input instanceof Input.AnnouncementChanged it) {
       updateAnnouncement(it.announcement());
       greetAll();
@@ -187,6 +205,11 @@ public final class Discovery {
     return entry.status();
   }
 
+  /** Names the seeds that are silent or refuse this peer, for the end of a status; may be "". */
+  public String obstacles() {
+    return attempt.describe();
+  }
+
   /**
    * Names the contacts that run a release with another protocol version, and the remedy; empty if
    * none was heard within the contact time-out.
@@ -218,6 +241,7 @@ public final class Discovery {
       greetAll();
     }
     enterCluster(nowMillis);
+    attempt.tick(nowMillis).ifPresent(effects::add);
   }
 
   private void enterCluster(long nowMillis) {
@@ -252,9 +276,13 @@ public final class Discovery {
     Optional<String> refusal = rules.findRefusal(hello, announcement.mesh());
     if (refusal.isPresent()) {
       refuse(hello, refusal.get());
+      if (!awaitsUpgrade(hello)) {
+        attempt.onRefused(new Refusal(hello.sender().address(), refusal.get(), false), nowMillis);
+      }
     } else if (isOfOtherGeneration(hello)) {
       compareGenerations(hello);
     } else {
+      attempt.onAccepted(hello.sender().address());
       learn(hello.sender());
       hello.contacts().stream().limit(Hello.MAX_CONTACTS).forEach(this::learn);
       if (contacts.receive(hello, nowMillis)) {
@@ -265,6 +293,11 @@ public final class Discovery {
     if (hello.wantsAnswer()) { // also if refused: the sender then learns the reason from our hello
       greet(hello.sender().address(), false);
     }
+  }
+
+  /** Returns whether the sender may be a peer of this mesh that an upgrade has yet to replace. */
+  private boolean awaitsUpgrade(Hello hello) {
+    return announcement.mesh().isPresent() && hello.protocolVersion() != Hello.PROTOCOL_VERSION;
   }
 
   /** Returns whether this peer, or an earlier run of it, has sent {@code hello} to itself. */

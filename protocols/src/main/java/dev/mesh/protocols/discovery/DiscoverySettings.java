@@ -10,8 +10,10 @@ import java.util.List;
  * @param seeds host:port of the first contacts
  * @param contactTimeoutMillis silence after which a contact counts as unreachable; at least {@value
  *     #TICKS}
+ * @param isFollower whether this peer only follows a cluster that an application manages
  */
-public record DiscoverySettings(String meshName, List<String> seeds, long contactTimeoutMillis) {
+public record DiscoverySettings(
+    String meshName, List<String> seeds, long contactTimeoutMillis, boolean isFollower) {
   /** How many contacts a peer greets at each tick, once its cluster has a majority. */
   static final int FANOUT = 3;
 
@@ -30,6 +32,11 @@ public record DiscoverySettings(String meshName, List<String> seeds, long contac
       throw new IllegalArgumentException(
           "contact time-out of %d ms: use at least %d ms".formatted(contactTimeoutMillis, TICKS));
     }
+  }
+
+  /** Creates the settings of a peer that is no follower. */
+  public DiscoverySettings(String meshName, List<String> seeds, long contactTimeoutMillis) {
+    this(meshName, seeds, contactTimeoutMillis, false);
   }
 
   /**

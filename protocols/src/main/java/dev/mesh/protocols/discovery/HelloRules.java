@@ -55,6 +55,7 @@ final class HelloRules {
             other ->
                 "it belongs to mesh %s founded by %s and this peer to mesh %s founded by %s; correct"
                         .formatted(other.id(), other.founders(), own.id(), own.founders())
-                    + " its seeds, or give it a new, empty data folder to join this mesh");
+                    + " the seeds, or give the peer that should change its mesh a new, empty data"
+                    + " folder");
   }
 }

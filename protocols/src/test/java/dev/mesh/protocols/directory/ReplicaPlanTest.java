@@ -16,7 +16,9 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -66,6 +68,36 @@ class ReplicaPlanTest {
     List.of("e", "f").forEach(id -> mesh.add(id, "third"));
     mesh.run(LONG);
     assertEquals(List.of(), mesh.directory().groupsOf(C));
+  }
+
+  @Test
+  void aGuestHoldsNoReplicaOfAnApplicationsMachine() {
+    ReplicaMoves mesh = new ReplicaMoves(1, new SeededRandom(1), "a", "b");
+    mesh.add("c", Directory.GUEST_ZONE);
+    Directory before = mesh.directory();
+    SortedMap<GroupId, Directory.GroupEntry> groups = new TreeMap<>(before.groups());
+    Membership all = Membership.of(before.peers().keySet());
+    groups.put(new GroupId(8), new Directory.GroupEntry("mesh/locks", all, 0));
+    groups.put(new GroupId(9), new Directory.GroupEntry("stock", all, 0));
+    Directory directory = before.next(before.peers(), groups, before.levels());
+    for (Set<PeerId> lost : List.of(Set.<PeerId>of(), Set.of(C))) {
+      ReplicaPlan plan = new ReplicaPlan(directory, mesh.registered(), lost, 1);
+      assertEquals(C, plan.targetReplicas(new GroupId(8)).get(2));
+      assertEquals(
+          Set.of(new PeerId("a"), new PeerId("b")),
+          Set.copyOf(plan.targetReplicas(new GroupId(9))));
+    }
+    assertEquals(Optional.empty(), directory.objectionToGroup("stock"));
+  }
+
+  @Test
+  void createsNoGroupWhoseMajorityNeedsAGuest() {
+    ReplicaMoves mesh = new ReplicaMoves(1, new SeededRandom(1), "a");
+    mesh.add("c", Directory.GUEST_ZONE);
+    assertTrue(mesh.directory().objectionToGroup("stock").orElseThrow().contains("1 of 2 peers"));
+    assertEquals(Optional.empty(), mesh.directory().objectionToGroup("mesh/locks"));
+    mesh.add("b", "default");
+    assertEquals(Optional.empty(), mesh.directory().objectionToGroup("stock"));
   }
 
   @Test

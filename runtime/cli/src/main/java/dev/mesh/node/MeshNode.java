@@ -10,6 +10,7 @@ import dev.mesh.http.HttpSettings;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.peer.EventsSetup;
 import dev.mesh.peer.Peer;
+import dev.mesh.peer.join.AdoptedSettings;
 import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OldSettings;
@@ -53,7 +54,7 @@ import org.slf4j.LoggerFactory;
  * and {@link #shutDown} stops everything in order.
  */
 public final class MeshNode implements AutoCloseable {
-  /** The name of every node's actor system. It is part of the peers' Pekko addresses. */
+  /** The name of a node's actor system, unless the node has {@link AdoptedSettings}. */
   public static final String SYSTEM = "mesh";
 
   private static final Logger LOG = LoggerFactory.getLogger(MeshNode.class);
@@ -178,12 +179,14 @@ public final class MeshNode implements AutoCloseable {
   }
 
   private Mesh startSystem(Consumer<ActorSystem<?>> beforeJoining) {
-    Config own = proxy.map(RemotingProxy::innerConfig).orElse(config);
+    Optional<AdoptedSettings> adopted = AdoptedSettings.in(store.store(), config);
+    Config given = proxy.map(RemotingProxy::innerConfig).orElse(config);
+    Config own = adopted.map(it -> it.applyTo(given)).orElse(given);
     ActorSystem<Void> system;
     try {
       org.apache.pekko.actor.ActorSystem classic =
           org.apache.pekko.actor.ActorSystem.create(
-              SYSTEM,
+              adopted.map(AdoptedSettings::system).orElse(SYSTEM),
               ActorSystemSetup.create(
                   BootstrapSetup.create(own), new EventsSetup(server.events())));
       system = Adapter.toTyped(classic);

@@ -88,7 +88,8 @@ public final class Peer implements Extension {
     pbft.ifPresent(it -> evidence.checkProofsWith(it.keys()));
     ReplicatedLogExtension logs = ReplicatedLogExtension.get(system);
     this.replicatedGroups =
-        new ReplicatedGroups(system, settings.replication().groupTimeout(), state::group);
+        new ReplicatedGroups(
+            system, settings.replication().groupTimeout(), state::group, state::directory);
     this.locks =
         new LockService(system, actors, serviceGroup(system, LockService.GROUP), self.value());
     this.memory = new MemoryService(system, settings.memory(), new SessionedLog(logs::log), locks);

@@ -174,7 +174,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
         .subscriptions()
         .tell(
             Subscribe.create(context.messageAdapter(SelfUp.class, up -> new IsUp()), SelfUp.class));
-    if (settings.protocols().manageCluster()) {
+    protocols.startJoinActor(report -> self.tell(new Discovered(report)));
+    if (protocols.joinsByDiscovery()) {
       discover(settings.seeds());
     } else {
       condition.onDiscoveryStatus("waiting until the application has joined a cluster");
@@ -223,7 +224,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
 
   private Behavior<Command> onUp(IsUp event) {
     up = true;
-    if (!settings.protocols().manageCluster()) {
+    if (!protocols.joinsByDiscovery()) {
       List<String> contacts = new ArrayList<>(settings.seeds());
       contacts.addAll(members.allAddresses());
       discover(contacts);
@@ -239,6 +240,8 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
       condition.onDiscoveryStatus(it.status());
     } else if (report instanceof DiscoveryActor.Report.SystemObsolete it) {
       lifecycle.systemObsolete().complete(it.why());
+    } else if (report instanceof DiscoveryActor.Report.CannotJoin it) {
+      lifecycle.refuse(it.why());
     } else if (report instanceof DiscoveryActor.Report.Forgotten it) {
       lifecycle.fail(new IllegalStateException(it.why()));
     }

@@ -1,9 +1,11 @@
 package dev.mesh.peer;
 
+import dev.mesh.peer.join.JoinException;
 import dev.mesh.peer.operations.OperatorServices;
 import dev.mesh.task.Tasks;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.LoggerFactory;
 
 /**
  * The milestones of a peer in one actor system: it serves, it leaves, it fails, or it needs another
@@ -54,6 +56,13 @@ public final class PeerLifecycle {
   void fail(Throwable cause) {
     failed.complete(cause);
     ready.completeExceptionally(cause);
+  }
+
+  /** Fails a peer that cannot join. Logs the reason, because an application may not ask for it. */
+  void refuse(String why) {
+    JoinException refusal = new JoinException(why);
+    LoggerFactory.getLogger(PeerLifecycle.class).error("{}", refusal.getMessage());
+    fail(refusal);
   }
 
   /** Returns the services for operators; empty until this peer belongs to a mesh. */

@@ -2,6 +2,8 @@ package dev.mesh.peer;
 
 import com.typesafe.config.Config;
 import dev.mesh.libraries.Libraries;
+import dev.mesh.peer.join.ClusterRefusal;
+import dev.mesh.peer.join.JoinException;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.UnusedSettings;
 import dev.mesh.peer.settings.UnusedSettings.Http;
@@ -35,7 +37,7 @@ public final class PeerStart implements Extension {
     boolean wantsServer = !isLaunched && OldSettings.isSetByUser(config, UnusedSettings.HTTP_PORT);
     Optional<EmbeddedServer> server = wantsServer ? EmbeddedServer.installed() : Optional.empty();
     server.ifPresent(it -> it.check(config)); // a peer that cannot serve its clients must not join
-    this.peer = Peer.get(system);
+    this.peer = startPeer(system);
     Http http = isLaunched || server.isPresent() ? Http.SERVED : Http.withoutServer(wantsServer);
     StoreExtension store = StoreExtension.get(system);
     UnusedSettings.Situation situation =
@@ -46,6 +48,18 @@ public final class PeerStart implements Extension {
             PeerMetadata.in(store.store()).mesh().map(mesh -> mesh.founders().size()));
     UnusedSettings.find(config, situation).forEach(SettingWarning::log);
     server.ifPresent(it -> it.start(system, peer));
+  }
+
+  /** Starts the peer. The cluster may have refused the actor system, and ended it, meanwhile. */
+  private static Peer startPeer(ActorSystem<?> system) {
+    ClusterRefusal refusal = ClusterRefusal.get(system);
+    try {
+      Peer started = Peer.get(system);
+      refusal.onRefused(started.lifecycle()::refuse);
+      return started;
+    } catch (RuntimeException e) {
+      throw refusal.reason().<RuntimeException>map(JoinException::new).orElse(e);
+    }
   }
 
   /** Returns the peer of an actor system. The first call starts the peer, and blocks. */

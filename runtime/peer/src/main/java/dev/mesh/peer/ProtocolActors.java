@@ -3,6 +3,8 @@ package dev.mesh.peer;
 import dev.mesh.backup.CheckpointActor;
 import dev.mesh.groups.ReplicaManager;
 import dev.mesh.groups.link.PeerActor;
+import dev.mesh.peer.join.JoinActor;
+import dev.mesh.peer.join.JoinCheck;
 import dev.mesh.peer.operations.HandlerActor;
 import dev.mesh.peer.operations.PeerHealthActor;
 import dev.mesh.peer.protocols.DiscoveryActor;
@@ -48,6 +50,7 @@ final class ProtocolActors {
   private final ActorContext<?> guardian;
   private final PeerContext peer;
   private final ReputationRecorder recorder;
+  private final JoinCheck joinCheck;
 
   /**
    * Starts the actor that keeps the reputations. The other actors report their observations to that
@@ -56,6 +59,8 @@ final class ProtocolActors {
   ProtocolActors(ActorContext<?> guardian, PeerContext peer) {
     this.guardian = guardian;
     this.peer = peer;
+    boolean isEmbedded = guardian.getSystem().settings().setup().get(EventsSetup.class).isEmpty();
+    this.joinCheck = new JoinCheck(guardian.getSystem(), isEmbedded);
     this.recorder =
         ReputationActor.recorder(
             guardian.spawn(restarting(ReputationActor.create(peer)), ReputationActor.NAME));
@@ -94,13 +99,30 @@ final class ProtocolActors {
         DispatcherSelector.blocking());
   }
 
+  /** Returns whether discovery, and not an application, brings this peer into the cluster. */
+  boolean joinsByDiscovery() {
+    return joinCheck.joinsByDiscovery();
+  }
+
+  /** Starts the actor that explains why an actor system cannot join. */
+  void startJoinActor(Consumer<DiscoveryActor.Report> reports) {
+    JoinActor.Environment environment =
+        new JoinActor.Environment(
+            joinCheck,
+            peer.settings().discovery().contactTimeout(),
+            status -> reports.accept(new DiscoveryActor.Report.Waiting(status)),
+            why -> reports.accept(new DiscoveryActor.Report.CannotJoin(why)));
+    guardian.spawn(restarting(JoinActor.create(environment)), PeerActor.JOIN.path());
+  }
+
   /** Starts discovery. If its actor fails, the whole peer fails. */
   void startDiscovery(
       PeerMetadata metadata, List<String> seeds, ActorRef<DiscoveryActor.Report> reports) {
     guardian.watch(
         guardian.spawn(
             DiscoveryActor.create(
-                new DiscoveryActor.Environment(peer, metadata, seeds, reports, recorder)),
+                new DiscoveryActor.Environment(
+                    peer, metadata, seeds, reports, recorder, joinCheck)),
             PeerActor.DISCOVERY.path(),
             ReplicaManager.dispatcher()));
   }

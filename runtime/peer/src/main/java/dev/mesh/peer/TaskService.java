@@ -260,7 +260,7 @@ final class TaskService {
   }
 
   private boolean isWitness() {
-    return peer.settings().zone().equals(Directory.WITNESS_ZONE);
+    return Directory.isWitness(peer.settings().zone());
   }
 
   RunningHandler handlerOf(String task) {

@@ -152,7 +152,7 @@ public final class DecisionService implements Decisions {
    */
   private Set<PeerId> workingPeers() {
     Map<PeerId, Directory.PeerEntry> peers = new HashMap<>(peer.directory().peers());
-    peers.values().removeIf(it -> it.zone().equals(Directory.WITNESS_ZONE));
+    peers.values().removeIf(it -> Directory.isWitness(it.zone()));
     return peers.isEmpty() ? peer.registry() : peers.keySet();
   }
 

@@ -18,6 +18,8 @@ public enum PeerActor {
   LINKS("links"),
   /** Serves this peer's part of a backup. */
   CHECKPOINTS("checkpoints"),
+  /** Exchanges the terms for joining with actor systems that no hello reaches. */
+  JOIN("join"),
   /** Answers {@code mesh doctor}. */
   INSPECTION("inspection"),
   /** Returns the state of running handlers. */

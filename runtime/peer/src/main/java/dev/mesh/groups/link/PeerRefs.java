@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.ActorPath;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -104,6 +105,12 @@ public final class PeerRefs {
   /** Sends a message to an actor of whichever peer runs at {@code address}. */
   public void tellAt(String address, PeerActor actor, WireMessage message) {
     system.actorSelection(path(address, GUARDIAN + "*", actor)).tell(message, noSender());
+  }
+
+  /** Sends a message to an actor of the peer in an actor system that may have another name. */
+  public void tellAt(Address other, PeerActor actor, WireMessage message) {
+    String path = "%s/system/%s*/%s".formatted(other, GUARDIAN, actor.path());
+    system.actorSelection(path).tell(message, noSender());
   }
 
   private String path(String address, String guardian, PeerActor actor) {

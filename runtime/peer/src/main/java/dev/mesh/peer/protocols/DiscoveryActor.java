@@ -1,6 +1,10 @@
 package dev.mesh.peer.protocols;
 
 import dev.mesh.events.MeshEvent;
+import dev.mesh.peer.join.Adoption;
+import dev.mesh.peer.join.JoinActor;
+import dev.mesh.peer.join.JoinCheck;
+import dev.mesh.peer.join.JoinTerms;
 import dev.mesh.peer.state.PeerUpdate;
 import dev.mesh.peer.state.PeerUpdate.DirectoryChanged;
 import dev.mesh.peer.state.PeerUpdate.PartitionJudged;
@@ -14,12 +18,15 @@ import dev.mesh.protocols.discovery.Discovery;
 import dev.mesh.protocols.discovery.DiscoverySettings;
 import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.Hello;
+import dev.mesh.protocols.discovery.Refusal;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -55,8 +62,23 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** A hello from another peer, possibly of another mesh. */
-  public record Greeting(Hello hello) implements Command, WireMessage.ToAnyMesh {}
+  /**
+   * A hello from another peer, possibly of another mesh.
+   *
+   * @param terms empty from a release that sends none
+   */
+  public record Greeting(Hello hello, Optional<JoinTerms> terms)
+      implements Command, WireMessage.ToAnyMesh {
+    public Greeting {
+      terms = Objects.requireNonNullElse(terms, Optional.empty());
+    }
+
+    public Greeting(Hello hello) {
+      this(hello, Optional.empty());
+    }
+  }
+
+  private record Introduced(JoinActor.Introduction introduction) implements Command {}
 
   /** Another peer is about to stop; its next incarnation is not affected. */
   public record PeerStops(PeerId peer, long incarnation) implements Command, WireMessage {}
@@ -81,6 +103,9 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     /** This actor system can never be a member of the mesh again; a new one can. */
     record SystemObsolete(String why) implements Report {}
 
+    /** This peer cannot join, and waiting cannot help. */
+    record CannotJoin(String why) implements Report {}
+
     /** The mesh has removed this peer for good. */
     record Forgotten(String why) implements Report {}
   }
@@ -95,12 +120,15 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
       PeerMetadata metadata,
       List<String> seeds,
       ActorRef<Report> guardian,
-      ReputationRecorder recorder) {}
+      ReputationRecorder recorder,
+      JoinCheck check) {}
 
   private final TimerScheduler<Command> timers;
   private final Environment environment;
   private final PeerContext peer;
   private final PeerMetadata metadata;
+  private final JoinCheck check;
+  private final Adoption adoption;
   private final Cluster cluster;
   private final ClusterMembership members;
   private final DiscoverySettings settings;
@@ -111,6 +139,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   private PartitionJudged partition = PartitionJudged.NOT_JUDGED;
   private String status = "";
   private boolean quiet;
+  private boolean hasGivenUp;
 
   public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(
@@ -125,12 +154,17 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     this.environment = environment;
     this.peer = environment.peer();
     this.metadata = environment.metadata();
+    this.check = environment.check();
+    this.adoption = new Adoption(check, metadata.store());
     this.cluster = Cluster.get(context.getSystem());
     this.members = new ClusterMembership(context.getSystem(), peer, () -> partition.reachable());
     long contactTimeoutMillis = peer.settings().discovery().contactTimeout().toMillis();
     this.settings =
         new DiscoverySettings(
-            peer.settings().discovery().meshName(), environment.seeds(), contactTimeoutMillis);
+            peer.settings().discovery().meshName(),
+            environment.seeds(),
+            contactTimeoutMillis,
+            check.joinsByDiscovery() && !peer.settings().manageCluster());
     this.bootstrap =
         new Bootstrap(
             peer.id(),
@@ -169,20 +203,66 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
         .getSystem()
         .eventStream()
         .tell(new EventStream.Subscribe<>(ThisActorSystemQuarantinedEvent.class, quarantined));
+    context
+        .getSystem()
+        .eventStream()
+        .tell(
+            new EventStream.Subscribe<>(
+                JoinActor.Introduction.class,
+                context.messageAdapter(JoinActor.Introduction.class, Introduced::new)));
   }
 
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(
-            Greeting.class,
-            it -> handle(new Discovery.Input.HelloReceived(nowMillis(), it.hello())))
+        .onMessage(Command.class, message -> hasGivenUp, message -> this)
+        .onMessage(Greeting.class, this::onGreeting)
+        .onMessage(Introduced.class, this::onIntroduced)
         .onMessage(Quarantined.class, it -> handle(new Discovery.Input.QuarantinedBy(it.by())))
         .onMessage(PeerStops.class, this::onPeerStops)
         .onMessage(Updated.class, this::onUpdated)
         .onMessageEquals(Event.TICK, this::onTick)
         .onMessageEquals(Event.CLUSTER_CHANGED, this::onClusterChanged)
         .build();
+  }
+
+  private Behavior<Command> onGreeting(Greeting greeting) {
+    Hello hello = greeting.hello();
+    Optional<JoinTerms> terms =
+        greeting.terms().filter(it -> hello.meshName().equals(settings.meshName()));
+    if (terms.isPresent() && refuses(terms.get(), hello.sender().address(), hello.wantsAnswer())) {
+      return this;
+    }
+    terms.flatMap(adoption::follow).ifPresent(why -> giveUp(new Report.CannotJoin(why)));
+    return handle(new Discovery.Input.HelloReceived(nowMillis(), hello));
+  }
+
+  private Behavior<Command> onIntroduced(Introduced introduced) {
+    refuses(introduced.introduction().terms(), introduced.introduction().calledAs(), false);
+    return this;
+  }
+
+  /**
+   * Returns whether another peer's terms keep this peer out of its cluster, and tells discovery if
+   * so. A member compares nothing, because Pekko has already let it in.
+   */
+  private boolean refuses(JoinTerms theirs, String calledAs, boolean wantsAnswer) {
+    if (!check.joinsByDiscovery() || members.view().standing() != ClusterView.Standing.OUTSIDE) {
+      return false;
+    }
+    Optional<Refusal> refusal = check.findRefusal(theirs, calledAs);
+    refusal.ifPresent(
+        it -> {
+          adoption.onRefused(it, theirs);
+          handle(new Discovery.Input.Refused(nowMillis(), it, wantsAnswer));
+        });
+    return refusal.isPresent();
+  }
+
+  /** Makes the last report. Afterwards, this actor neither greets nor answers. */
+  private void giveUp(Report report) {
+    hasGivenUp = true;
+    report(report);
   }
 
   private Behavior<Command> onUpdated(Updated updated) {
@@ -244,7 +324,8 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     discovery.handle(input).forEach(this::execute);
     boolean founded = bootstrap.announcement().mesh().isPresent();
     String latest =
-        discovery.otherReleases().orElse(founded ? discovery.status() : bootstrap.status());
+        discovery.otherReleases().orElse(founded ? discovery.status() : bootstrap.status())
+            + discovery.obstacles();
     if (!latest.equals(status)) {
       status = latest;
       report(new Report.Waiting(status));
@@ -258,7 +339,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
 
   private void execute(Discovery.Effect effect) {
     if (effect instanceof Discovery.Effect.SendHello it) {
-      peer.refs().greet(it.address(), new Greeting(it.hello()));
+      peer.refs().greet(it.address(), new Greeting(it.hello(), Optional.of(check.ownTerms())));
     } else if (effect instanceof Discovery.Effect.DeliverAnnouncement it) {
       execute(
           bootstrap.handle(
@@ -277,12 +358,18 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
       report(new Report.Forgotten(it.why()));
     } else if (effect instanceof Discovery.Effect.RestartSystem it) {
       report(new Report.SystemObsolete(it.why()));
-    } else if (peer.settings().manageCluster()) {
+    } else if (effect instanceof Discovery.Effect.GiveUp it) {
+      giveUp(
+          adoption
+              .adopt(it.refusal())
+              .<Report>map(Report.SystemObsolete::new)
+              .orElseGet(() -> new Report.CannotJoin(it.refusal().why())));
+    } else if (check.joinsByDiscovery()) {
       enterCluster(effect);
     }
   }
 
-  /** Forms or joins Pekko's cluster. Only called if the mesh manages the cluster. */
+  /** Forms or joins Pekko's cluster. Not called if an application does so. */
   private void enterCluster(Discovery.Effect effect) {
     if (effect instanceof Discovery.Effect.FormCluster) {
       cluster.manager().tell(Join.create(cluster.selfMember().address()));
@@ -316,7 +403,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
       } else if (effect instanceof Bootstrap.Effect.Warn it) {
         LOG.warn("{}", it.message());
       } else if (effect instanceof Bootstrap.Effect.Stuck it) {
-        LOG.error("{}", it.message());
+        giveUp(new Report.CannotJoin(it.message()));
       } else {
         throw new IllegalStateException("no rule for " + effect);
       }

@@ -53,6 +53,10 @@ public final class PeerMetadata {
     return new PeerMetadata(store);
   }
 
+  Store store() {
+    return store;
+  }
+
   /**
    * Returns the id of this peer. A new folder gets a new id. A peer that has lost its place in the
    * mesh ({@link #losePlace}) also gets a new id: its replicas are erased, and it joins the mesh as

@@ -90,7 +90,7 @@ public final class UnusedSettings {
         "data-dir store",
         "the application has opened the store itself; remove the setting");
     rule(
-        config.getString("mesh.zone").equals(Directory.WITNESS_ZONE),
+        Directory.isWitness(config.getString("mesh.zone")),
         "capabilities tasks.slots tasks.exec tasks.readable-folders tasks.execution-log"
             + " tasks.notify.secret",
         "a witness runs no tasks; remove the setting at this peer");

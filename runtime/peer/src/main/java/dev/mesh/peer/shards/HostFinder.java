@@ -67,7 +67,7 @@ final class HostFinder {
   /** The ring has the registered peers that are no witnesses, so a failure does not change it. */
   private void updateRing() {
     Map<PeerId, String> latest = peer.state().directory().ringZones();
-    latest.values().removeIf(Directory.WITNESS_ZONE::equals);
+    latest.values().removeIf(Directory::isWitness);
     if (!latest.equals(zones)) {
       zones = latest;
       ring = new HashPlacement(Ring.of(latest));

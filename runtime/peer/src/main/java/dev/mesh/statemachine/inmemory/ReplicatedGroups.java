@@ -10,6 +10,7 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.raft.Role;
 import dev.mesh.statemachine.Replicated;
@@ -36,6 +37,7 @@ public final class ReplicatedGroups {
   private final ReplicatedLogExtension logs;
   private final Duration timeout;
   private final Function<GroupId, Optional<GroupStatus>> status;
+  private final Supplier<Directory> directory;
 
   /**
    * The names whose groups did not answer in time. The application may call {@link #join} again
@@ -48,12 +50,16 @@ public final class ReplicatedGroups {
    * @param status returns the status of this peer's replica of a group, if it has one
    */
   public ReplicatedGroups(
-      ActorSystem<?> system, Duration timeout, Function<GroupId, Optional<GroupStatus>> status) {
+      ActorSystem<?> system,
+      Duration timeout,
+      Function<GroupId, Optional<GroupStatus>> status,
+      Supplier<Directory> directory) {
     this.system = system;
     this.calls = OpenCalls.get(system);
     this.logs = ReplicatedLogExtension.get(system);
     this.timeout = timeout;
     this.status = status;
+    this.directory = directory;
   }
 
   /**
@@ -105,6 +111,11 @@ public final class ReplicatedGroups {
 
   /** Adds a group to the directory, unless it is there. */
   CompletionStage<GroupId> create(String name) {
+    Optional<String> objection = directory.get().objectionToGroup(name);
+    if (objection.isPresent()) {
+      return CompletableFuture.failedStage(
+          new ReplicatedLogException(ReplicatedLogException.Reason.UNAVAILABLE, objection.get()));
+    }
     return logs.log()
         .propose(GroupId.META, new DirectoryCommand.CreateGroup(name).encode())
         .thenApply(applied -> groupIn(DirectoryAnswer.decode(applied.answer())));

@@ -9,6 +9,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.peer.join.JoinCheck;
 import dev.mesh.peer.protocols.DiscoveryActor.Command;
 import dev.mesh.peer.protocols.DiscoveryActor.Greeting;
 import dev.mesh.peer.protocols.DiscoveryActor.PeerStops;
@@ -108,7 +109,8 @@ class DiscoveryActorTest {
                     PeerMetadata.in(store),
                     List.of(address(otherKit)),
                     kit.spawn(Behaviors.receiveMessage(this::onReport)),
-                    (peer, event, times) -> seen.getRef().tell(new Seen(peer, event, times)))));
+                    (peer, event, times) -> seen.getRef().tell(new Seen(peer, event, times)),
+                    new JoinCheck(kit.system(), true))));
   }
 
   private Behavior<Report> onReport(Report report) {
