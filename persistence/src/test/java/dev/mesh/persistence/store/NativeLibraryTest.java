@@ -11,6 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NativeLibraryTest {
   private static final int HALTED = 7;
@@ -20,30 +22,43 @@ class NativeLibraryTest {
   /** A process that opens a store and ends as if killed: without the JVM's shutdown hooks. */
   public static final class Opener {
     public static void main(String[] arguments) {
-      Store.open(Path.of(arguments[0]), StoreFixtures.settings());
+      StoreSettings settings = StoreFixtures.settings();
+      System.setProperty("os.name", arguments[1]);
+      Store.open(Path.of(arguments[0]), settings);
       Runtime.getRuntime().halt(HALTED);
     }
   }
 
   @Test
   void aKilledProcessLeavesNoCopyOfTheLibrary() throws Exception {
-    Path temporary = Files.createDirectory(temp.resolve("temporary"));
-    Path data = temp.resolve("data");
+    assertEquals(HALTED, openOn(System.getProperty("os.name")), () -> read(temp.resolve("output")));
+    assertEquals(List.of(), libraries(temp));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Windows 11", "FreeBSD", "Haiku"})
+  void namesAPlatformThatIsNotSupported(String system) throws Exception {
+    assertEquals(1, openOn(system));
+    String output = read(temp.resolve("output"));
+    assertTrue(output.contains(system + " (") && output.contains("use Linux or macOS"), output);
+  }
+
+  /** Runs the {@link Opener}, and returns its exit code. */
+  private int openOn(String system) throws Exception {
     Process opener =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Djava.io.tmpdir=" + temporary,
+                "-Djava.io.tmpdir=" + Files.createDirectory(temp.resolve("temporary")),
                 "-cp",
                 System.getProperty("java.class.path"),
                 Opener.class.getName(),
-                data.toString())
+                temp.resolve("data").toString(),
+                system)
             .redirectErrorStream(true)
             .redirectOutput(temp.resolve("output").toFile())
             .start();
     assertTrue(opener.waitFor(90, TimeUnit.SECONDS));
-    assertEquals(HALTED, opener.exitValue(), () -> read(temp.resolve("output")));
-    assertEquals(List.of(), libraries(temporary));
-    assertEquals(List.of(), libraries(data));
+    return opener.exitValue();
   }
 
   private static List<Path> libraries(Path folder) throws IOException {
