@@ -14,7 +14,7 @@
     </license>
   </licenses>
 
-  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, and peer -> client -> protocols. -->
+  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, peer -> client -> protocols, and spring -> peer. -->
   <modules>
     <module>protocols</module>
     <module>persistence</module>
@@ -22,6 +22,8 @@
     <module>runtime/peer</module>
     <module>runtime/server</module>
     <module>runtime/cli</module>
+    <module>runtime/spring</module>
+    <module>runtime/spring/example</module>
     <module>multi-jvm-tests</module>
   </modules>
 

@@ -1,0 +1,104 @@
+package dev.mesh.spring;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+import static org.springframework.core.annotation.AnnotatedElementUtils.findMergedAnnotation;
+
+import dev.mesh.json.MeshJson;
+import dev.mesh.task.DurableSteps;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.schedule.Schedule;
+import dev.mesh.task.steps.WrongVersion;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
+import java.lang.reflect.Type;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.MethodIntrospector.MetadataLookup;
+import org.springframework.util.Assert;
+import org.springframework.util.ReflectionUtils;
+
+/** Calls a method with {@link MeshHandler} through its bean's proxy, so that advice applies. */
+record HandlerMethod(Object bean, Method method) implements TaskHandler {
+  /** Registers the annotated methods of all beans, after checking all. Returns their schedules. */
+  static List<Schedule> register(ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
+    Map<String, HandlerMethod> handlers = new HashMap<>();
+    List<Schedule> schedules = new ArrayList<>();
+    for (String name : beans.getBeanNamesForType(Object.class)) {
+      Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+      if (type == null || ScopedProxyUtils.isScopedTarget(name)) {
+        continue;
+      }
+      MetadataLookup<MeshHandler> lookup = it -> findMergedAnnotation(it, MeshHandler.class);
+      for (var found : MethodIntrospector.selectMethods(type, lookup).entrySet()) {
+        Method method = found.getKey();
+        String kind = Task.checkKind(beans.resolveEmbeddedValue(found.getValue().value()));
+        String when = beans.resolveEmbeddedValue(found.getValue().schedule());
+        var other = handlers.put(kind, of(beans.getBean(name), method, when.isEmpty() ? 1 : 0));
+        if (other != null) {
+          throw new IllegalStateException(
+              "%s and %s both handle '%s'; remove one".formatted(other.method, method, kind));
+        }
+        if (!when.isEmpty()) {
+          ZoneId zone = ZoneId.of(beans.resolveEmbeddedValue(found.getValue().zone()));
+          schedules.add(Schedule.of(kind, when, Task.of(kind)).zone(zone));
+        }
+      }
+    }
+    handlers.forEach(registry::handle);
+    return schedules;
+  }
+
+  private static HandlerMethod of(Object bean, Method method, int maxPayloads) {
+    Assert.state(
+        Stream.of(method.getParameters()).filter(HandlerMethod::isPayload).count() <= maxPayloads,
+        () -> method + " has too many parameters; take one payload, or none with a schedule");
+    Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+    ReflectionUtils.makeAccessible(invocable);
+    return new HandlerMethod(bean, invocable);
+  }
+
+  private static boolean isPayload(Parameter parameter) {
+    return parameter.getType() != TaskContext.class && parameter.getType() != DurableSteps.class;
+  }
+
+  @Override
+  public CompletionStage<byte[]> handle(TaskContext task) throws Exception {
+    Object[] arguments =
+        Stream.of(method.getParameters())
+            .map(it -> isPayload(it) ? read(task.payload(), it) : task)
+            .toArray();
+    try {
+      Object result = method.invoke(bean, arguments);
+      CompletionStage<?> stage =
+          result instanceof CompletionStage<?> it ? it : completedStage(result);
+      return stage.thenApply(value -> value instanceof byte[] raw ? raw : MeshJson.write(value));
+    } catch (InvocationTargetException e) {
+      ReflectionUtils.rethrowException(e.getCause()); // also the Error with which a step waits
+      throw e;
+    }
+  }
+
+  private Object read(byte[] payload, Parameter parameter) {
+    Type type = GenericTypeResolver.resolveType(parameter.getParameterizedType(), bean.getClass());
+    try {
+      return type == byte[].class ? payload : MeshJson.read(payload, type);
+    } catch (IllegalArgumentException e) {
+      throw new WrongVersion(e.getMessage());
+    }
+  }
+}

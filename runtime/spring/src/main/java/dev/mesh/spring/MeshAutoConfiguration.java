@@ -1,0 +1,46 @@
+package dev.mesh.spring;
+
+import dev.mesh.Mesh;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Starts a peer, and offers it as the bean {@link Mesh} and the health indicator {@code mesh}. */
+@AutoConfiguration
+public class MeshAutoConfiguration {
+  @Bean(destroyMethod = "stop") // also if the context fails before its start
+  MeshLifecycle meshLifecycle(ConfigurableApplicationContext context) {
+    return new MeshLifecycle(context);
+  }
+
+  @Bean
+  Mesh mesh(MeshLifecycle peer) {
+    return peer.mesh;
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HealthIndicator.class)
+  static class Boot3Health {
+    @Bean
+    HealthIndicator meshHealthIndicator(MeshLifecycle peer) {
+      return () -> Health.status(peer.status()).withDetails(peer.details()).build();
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
+  static class Boot4Health {
+    @Bean
+    org.springframework.boot.health.contributor.HealthIndicator meshHealthIndicator(
+        MeshLifecycle peer) {
+      return () ->
+          org.springframework.boot.health.contributor.Health.status(peer.status())
+              .withDetails(peer.details())
+              .build();
+    }
+  }
+}

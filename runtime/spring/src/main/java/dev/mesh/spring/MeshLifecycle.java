@@ -1,0 +1,120 @@
+package dev.mesh.spring;
+
+import com.typesafe.config.Config;
+import dev.mesh.Mesh;
+import dev.mesh.events.PeerMode;
+import dev.mesh.json.MeshJson;
+import dev.mesh.json.ValueMapper;
+import dev.mesh.libraries.Libraries;
+import dev.mesh.task.schedule.Schedule;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+
+/** Owns the peer. The peer takes tasks once all beans exist, and stops before any is closed. */
+final class MeshLifecycle implements SmartLifecycle {
+  private static final Logger LOG = LoggerFactory.getLogger(MeshLifecycle.class);
+  private static final int SCHEDULE_ATTEMPTS = 100;
+
+  private final ConfigurableApplicationContext context;
+  private final ActorSystem<?> system;
+  final Mesh mesh;
+  private volatile boolean isRunning;
+  private volatile boolean isBroken;
+  private volatile boolean hasLeft;
+
+  MeshLifecycle(ConfigurableApplicationContext context) {
+    this.context = context;
+    Libraries.checkPeer(); // Pekko would fail first, without naming the version
+    context.getBeanProvider(ValueMapper.class).ifAvailable(MeshJson::use);
+    Config config = MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader());
+    system = ActorSystem.create(Behaviors.empty(), "mesh", config);
+    try {
+      mesh = Mesh.get(system);
+    } catch (RuntimeException e) {
+      stop();
+      throw e;
+    }
+  }
+
+  @Override
+  public void start() {
+    isRunning = true;
+    HandlerMethod.register(context.getBeanFactory(), mesh.tasks())
+        .forEach(schedule -> mesh.ready().thenRun(() -> put(schedule, SCHEDULE_ATTEMPTS)));
+    mesh.left().thenRun(() -> hasLeft = true);
+    mesh.failed().thenAccept(this::onBroken);
+    mesh.mustBeReplaced().thenAccept(this::onBroken);
+    system.getWhenTerminated().thenRun(() -> onBroken("its actor system has terminated"));
+    if (system.settings().config().getList("mesh.seeds").isEmpty()) { // others may never come
+      mesh.ready().toCompletableFuture().copy().completeOnTimeout(mesh, 1, TimeUnit.MINUTES).join();
+    }
+  }
+
+  private void put(Schedule schedule, int attempts) {
+    CompletableFuture.completedStage(schedule)
+        .thenCompose(mesh.schedules()::put)
+        .whenComplete(
+            (next, failure) -> {
+              if (failure != null && isRunning && attempts > 1) {
+                LOG.warn("Storing the schedule {} again: {}", schedule.name(), failure.toString());
+                CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
+                    .execute(() -> put(schedule, attempts - 1));
+              } else if (failure != null) {
+                onBroken("the schedule %s cannot be stored".formatted(schedule.name()));
+              }
+            });
+  }
+
+  private void onBroken(Object reason) {
+    if (isRunning) {
+      isBroken = true;
+      LOG.error("The peer {} cannot go on; restart the application: {}", mesh.self(), reason);
+      AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
+    }
+  }
+
+  String status() {
+    boolean isUp = isRunning && !hasLeft && mesh.mode() == PeerMode.NORMAL;
+    return isBroken ? "DOWN" : isUp ? "UP" : "OUT_OF_SERVICE";
+  }
+
+  Map<String, String> details() {
+    return Map.of("peer", mesh.self().value(), "mode", mesh.mode().text());
+  }
+
+  /** Stops after the web server and message listeners, and before executors and connections. */
+  @Override
+  public int getPhase() {
+    return DEFAULT_PHASE - 4096;
+  }
+
+  /** Keeps the tests of Spring 7 from stopping a cached context: a peer cannot start again. */
+  public boolean isPauseable() {
+    return false;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return isRunning;
+  }
+
+  /** Blocks until running handlers and the peer have ended. Each of Pekko's phases has a bound. */
+  @Override
+  public void stop() {
+    isRunning = false;
+    if (!system.whenTerminated().isCompleted()) {
+      CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.unknownReason());
+      system.getWhenTerminated().toCompletableFuture().join();
+    }
+  }
+}
