@@ -3,6 +3,7 @@ package dev.mesh;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
@@ -74,6 +75,8 @@ class GracefulStopTest {
 
     mesh.system().terminate();
     isWaiting.get();
+    // A lone peer refuses to leave. Its answer shows that the guardian has heard of the stop.
+    assertTrue(mesh.leave().toCompletableFuture().get().isPresent());
     mesh.memory("last").put("request", new byte[1]).toCompletableFuture().get();
     mesh.tasks().enqueue(Task.of("late")).toCompletableFuture().get();
     release.complete("42".getBytes(UTF_8));

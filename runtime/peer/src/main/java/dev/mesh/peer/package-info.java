@@ -3,7 +3,8 @@
  * peer's actor tree. {@link dev.mesh.peer.Peer} is the extension that starts the guardian, and
  * {@link dev.mesh.peer.settings.MeshSettings} has the settings. {@link dev.mesh.peer.GroupService}
  * and {@link dev.mesh.peer.TaskService} wire the packages {@code groups} and {@code task} to the
- * peer. The actors of the other protocols are in {@code peer.protocols}.
+ * peer, and {@link dev.mesh.peer.GracefulStop} stops it. The actors of the other protocols are in
+ * {@code peer.protocols}.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.peer;
