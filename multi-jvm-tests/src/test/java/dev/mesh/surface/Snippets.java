@@ -28,6 +28,7 @@ final class Snippets {
       """
       import static java.nio.charset.StandardCharsets.UTF_8;
       import static org.junit.jupiter.api.Assertions.*;
+      import com.fasterxml.jackson.databind.DeserializationFeature;
       import java.time.*;
       import java.util.concurrent.*;
       import org.apache.pekko.actor.typed.ActorSystem;
