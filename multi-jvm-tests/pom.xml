@@ -42,7 +42,7 @@
             <!-- Pekko's multi-node testkit has another version than the peers in this JVM. -->
             <pekko.fail-mixed-versions>off</pekko.fail-mixed-versions>
             <!-- JUnit adds a thread for each one that blocks. Too many meshes at once starve each other's heartbeats. -->
-            <junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor>1.5</junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor>
+            <junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor>1</junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor>
           </systemPropertyVariables>
         </configuration>
       </plugin>
