@@ -36,8 +36,8 @@ final class WitnessHarm {
         ? Optional.empty()
         : Optional.of(
             ("%s %s would stall with a witness, because pekko.cluster.%s.role is \"%s\"; give the"
-                 + " application a role of its own: pekko.cluster { roles += app, sharding.role ="
-                 + " app, singleton.role = app }")
+                    + " application a role of its own: pekko.cluster { roles += app, sharding.role ="
+                    + " app, singleton.role = app }")
                 .formatted(what, names, section, role));
   }
 
