@@ -64,7 +64,7 @@ record Instance(Process process, Path logFile, int webPort, int meshPort) {
   static int freePort() throws IOException {
     for (int attempt = 1; ; attempt++) {
       try (var socket =
-          new ServerSocket(NEXT_PORT.incrementAndGet(), 1, InetAddress.getByName("127.0.0.1"))) {
+          new ServerSocket(NEXT_PORT.incrementAndGet(), 1, InetAddress.getLoopbackAddress())) {
         return socket.getLocalPort();
       } catch (IOException inUse) {
         if (attempt == 100) {
