@@ -3,6 +3,7 @@ package dev.mesh.backup;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.Manifest.StoreFile;
 import dev.mesh.pbft.PbftBackup;
+import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.persistence.store.Migrator;
@@ -55,7 +56,7 @@ public record BackupFolder(Path root) {
    * @param pbft a {@link PbftBackup}; empty for none
    */
   public Saved save(Manifest manifest, Download download, byte[] pbft) throws IOException {
-    Path lock = Files.createDirectories(root).resolve(".lock");
+    Path lock = PrivateFiles.createFolder(root).resolve(".lock");
     try (FileChannel file =
         FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       if (file.tryLock() == null) {

@@ -3,6 +3,7 @@ package dev.mesh.backup;
 import dev.mesh.backup.Manifest.StoreFile;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
@@ -80,7 +81,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
     this.timers = timers;
     this.state = state;
     this.store = store;
-    this.folder = store.folder().resolve("checkpoint");
+    this.folder = store.folder().resolve("checkpoint").resolve(Store.FILES);
     context.getSelf().tell(new Delete(backup)); // a crash may have left a checkpoint behind
   }
 
@@ -116,6 +117,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
     }
     onDelete(new Delete(backup));
     backup = create.backup();
+    PrivateFiles.createFolder(folder.getParent());
     store.checkpoint(folder);
     try (Stream<Path> paths = Files.list(folder)) {
       for (Path path : paths.toList()) {
@@ -157,7 +159,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
   private Behavior<Command> onDelete(Delete delete) throws IOException {
     if (delete.backup().equals(backup)) {
       files.clear();
-      FileTrees.delete(folder);
+      FileTrees.delete(folder.getParent());
     }
     return this;
   }

@@ -1,5 +1,6 @@
 package dev.mesh.backup;
 
+import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -20,11 +21,16 @@ public final class FileTrees {
     }
   }
 
-  /** Renames a folder so that, after a power cut, the target is either complete or absent. */
+  /**
+   * Makes a folder and its files private to their owner, and renames the folder. After a power cut,
+   * the target is either complete or absent.
+   */
   static void publish(Path draft, Path target) throws IOException {
     for (Path path : deepestFirst(draft)) {
+      PrivateFiles.restrict(path);
       sync(path);
     }
+    PrivateFiles.restrictOrWarn(draft);
     sync(Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE).toAbsolutePath().getParent());
   }
 

@@ -1,6 +1,7 @@
 package dev.mesh.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,6 +27,7 @@ import dev.mesh.protocols.discovery.FoundingSet;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +98,30 @@ class RestoreTest {
     Files.createDirectories(data.resolve(BackupFolder.UNFINISHED + "1").resolve(Store.FILES));
     Restore.into(data, "b", backupBy(THIS_BUILD));
     assertEquals(List.of(data.resolve(Store.FILES)), list(data));
+  }
+
+  @Test
+  void aSavedBackupAndItsRestoredStoreArePrivate() throws IOException {
+    Path source = backupBy(THIS_BUILD);
+    Path root = temp.resolve("backups");
+    BackupFolder.Download download =
+        (file, offset) -> assertDoesNotThrow(() -> Files.readAllBytes(file.pathIn(source)));
+    Path saved =
+        new BackupFolder(root).save(BackupFolder.manifestOf(source), download, new byte[0]).path();
+    Restore.into(temp.resolve("data"), "b", saved);
+
+    assertEquals("rwx------", rights(root));
+    for (Path top : List.of(saved, temp.resolve("data").resolve(Store.FILES))) {
+      try (Stream<Path> all = Files.walk(top)) {
+        for (Path path : all.toList()) {
+          assertTrue(rights(path).endsWith("------"), path + " has " + rights(path));
+        }
+      }
+    }
+  }
+
+  private static String rights(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
   }
 
   private String restoredValue(Path backup, String folder, Migrator build) throws IOException {

@@ -6,6 +6,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -132,7 +133,7 @@ public final class LocalMesh {
     }
     Member member = members.get(index);
     try {
-      Files.createDirectories(dataOf(member));
+      PrivateFiles.createFolder(dataOf(member));
       Files.writeString(
           configOf(member),
           "mesh.node.grace-period = 1s\nmesh.tasks.execution-log = "

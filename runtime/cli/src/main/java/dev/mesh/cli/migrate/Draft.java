@@ -6,6 +6,7 @@ import dev.mesh.backup.FileTrees;
 import dev.mesh.backup.Manifest;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.raftlog.HeldReplicas;
 import dev.mesh.persistence.raftlog.RaftLogStore;
 import dev.mesh.persistence.store.Batch;
@@ -75,7 +76,7 @@ final class Draft implements AutoCloseable {
       throw CliException.wrongUsage(
           "%s is a file; give --to a new or empty folder".formatted(target));
     }
-    List<Path> found = list(Files.createDirectories(target));
+    List<Path> found = list(PrivateFiles.createFolder(target));
     for (Path path : found) {
       if (!isLeftover(path)) {
         throw CliException.wrongUsage(
