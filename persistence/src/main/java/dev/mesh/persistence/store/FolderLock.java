@@ -1,6 +1,7 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -33,7 +34,7 @@ final class FolderLock implements AutoCloseable {
   static FolderLock take(Path folder) {
     Path file = folder.resolve(FILE);
     try {
-      Files.createDirectories(folder);
+      PrivateFiles.createFolder(folder);
       FileChannel channel =
           FileChannel.open(
               file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -59,7 +60,7 @@ final class FolderLock implements AutoCloseable {
     }
   }
 
-  private static StoreException cannotWrite(Path folder, IOException cause) {
+  static StoreException cannotWrite(Path folder, IOException cause) {
     return new StoreException(
         "data folder %s cannot be written (%s); check that it is a folder that this user may write"
             .formatted(folder, Failures.describe(cause)),

@@ -5,10 +5,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -18,19 +21,23 @@ import java.util.stream.Stream;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.DBOptions;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
+import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
  * The open RocksDB database. Using a native object after it was closed would crash the process, so
- * every read holds a shared lock, and {@link #close} takes the exclusive lock.
+ * every read holds a shared lock, and {@link #close} takes the exclusive lock. Writes and {@link
+ * Upkeep} take no lock, and must end before that.
  */
 final class RocksFiles implements Engine, AutoCloseable {
   private static final List<Keyspace> ALL = List.of(Keyspace.values());
@@ -102,7 +109,23 @@ final class RocksFiles implements Engine, AutoCloseable {
 
   private static RocksFiles open(
       Path folder, StoreSettings settings, List<Keyspace> keyspaces, Opening opening) {
-    RocksOptions options = new RocksOptions(settings);
+    OptionalLong mark = SyncedMark.read(folder);
+    if (!exist(folder)) {
+      SyncedMark.check(folder, mark, 0);
+    }
+    RocksFiles files =
+        open(folder, new RocksOptions(settings, mark.isPresent()), keyspaces, opening);
+    try {
+      SyncedMark.check(folder, mark, files.sequence());
+      return files;
+    } catch (StoreException e) {
+      files.close();
+      throw e;
+    }
+  }
+
+  private static RocksFiles open(
+      Path folder, RocksOptions options, List<Keyspace> keyspaces, Opening opening) {
     try {
       if (keyspaces.equals(ALL)) {
         refuseUnknownKeyspaces(folder);
@@ -157,12 +180,38 @@ final class RocksFiles implements Engine, AutoCloseable {
           switch (change.kind) {
             case PUT -> all.put(family, change.key, change.more);
             case DELETE -> all.delete(family, change.key);
-            case DELETE_RANGE -> all.deleteRange(family, change.key, change.more);
+            case DELETE_RANGE -> {
+              // An empty range would get a sequence number that a restart does not count.
+              if (!Arrays.equals(change.key, change.more)) {
+                all.deleteRange(family, change.key, change.more);
+              }
+            }
           }
         }
       }
       db.write(sync ? synced : ordered, all);
     }
+  }
+
+  /** Returns the sequence number of the last change. Like a write, takes no lock. */
+  long sequence() {
+    return db.getLatestSequenceNumber();
+  }
+
+  /** Moves all changes from the write-ahead log to table files. Blocks. */
+  void flush() throws RocksDBException {
+    try (FlushOptions waiting = new FlushOptions()) {
+      db.flush(waiting, List.copyOf(families.values()));
+    }
+  }
+
+  Collection<TableProperties> tables(Keyspace keyspace) throws RocksDBException {
+    return db.getPropertiesOfAllTables(families.get(keyspace)).values();
+  }
+
+  /** Rewrites the table files of a keyspace without their dead data. Blocks. */
+  void compact(Keyspace keyspace, CompactRangeOptions how) throws RocksDBException {
+    db.compactRange(families.get(keyspace), null, null, how);
   }
 
   /** Returns a reader that always sees the newest state. */

@@ -14,8 +14,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.WALRecoveryMode;
 
 /**
- * RocksDB's options. They suit a small machine, and make RocksDB detect data that is missing from
- * its write-ahead log.
+ * RocksDB's options. They suit a small machine. RocksDB detects data that is missing from its older
+ * write-ahead logs, and {@link SyncedMark} detects data that is missing from the newest one.
  */
 final class RocksOptions implements AutoCloseable {
   private static final int BITS_PER_KEY = 10;
@@ -25,7 +25,7 @@ final class RocksOptions implements AutoCloseable {
   private static final long INFO_LOG_BYTES = 1 << 20;
   private static final int INFO_LOGS = 2;
 
-  // Makes RocksDB refuse a write-ahead log that is missing or shorter than its synced length.
+  // Makes RocksDB refuse a closed write-ahead log that is missing or has become shorter.
   // Given as a property, because the Java API has no setter for this option.
   private static final Properties VERIFY_LOGS = new Properties();
 
@@ -45,7 +45,12 @@ final class RocksOptions implements AutoCloseable {
   private final ColumnFamilyOptions family;
   private final DBOptions db;
 
-  RocksOptions(StoreSettings settings) {
+  /**
+   * @param hasMark whether a {@link SyncedMark} checks where the log ends. The log is then cut at
+   *     its first damage, because a power cut can leave anything after the last sync. Without a
+   *     mark, only an incomplete last record is cut off, and other damage is refused
+   */
+  RocksOptions(StoreSettings settings, boolean hasMark) {
     cache = new LRUCache(settings.cacheBytes());
     bloom = new BloomFilter(BITS_PER_KEY);
     family =
@@ -66,8 +71,10 @@ final class RocksOptions implements AutoCloseable {
             .setCreateIfMissing(true)
             .setCreateMissingColumnFamilies(true)
             .setParanoidChecks(true)
-            // Cuts off an incomplete record at the end of a log; refuses damage before the end.
-            .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
+            .setWalRecoveryMode(
+                hasMark
+                    ? WALRecoveryMode.PointInTimeRecovery
+                    : WALRecoveryMode.TolerateCorruptedTailRecords)
             .setMaxTotalWalSize(settings.maxLogBytes())
             .setDbWriteBufferSize(BUFFERS_IN_MEMORY * settings.writeBufferBytes())
             .setMaxBackgroundJobs(BACKGROUND_JOBS)

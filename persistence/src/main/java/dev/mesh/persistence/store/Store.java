@@ -1,6 +1,9 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.PrivateFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +28,10 @@ import org.rocksdb.RocksDBException;
  *   <li>While the disk is full, writes wait. Any other failure of a write makes the store read-only
  *       until the process is restarted.
  *   <li>New work is refused while the disk is nearly full or too slow: {@link #busyReason}.
- *   <li>A crash can leave an incomplete write at the end of the write-ahead log. Opening the store
- *       removes that write, but fails on any other damage, such as a missing or shortened log:
- *       {@link RocksOptions}.
+ *   <li>A crash can tear the writes after the last sync. Opening the store removes those writes,
+ *       but fails if a synced write is missing or damaged: {@link SyncedMark}.
+ *   <li>The space of deleted values is freed in the background: {@link Upkeep}.
+ *   <li>Only the owner can enter the subfolder {@value #FILES}.
  * </ul>
  */
 public final class Store implements StoreReader, AutoCloseable {
@@ -95,6 +99,8 @@ public final class Store implements StoreReader, AutoCloseable {
   private final Path folder;
   private final FolderLock lock;
   private final RocksFiles files;
+  private final SyncedMark mark;
+  private final Upkeep upkeep;
   private final StoreReader reader;
   private final WriteBudget budget;
   private final DiskSpace disk;
@@ -109,7 +115,21 @@ public final class Store implements StoreReader, AutoCloseable {
     this.reader = files.reader();
     this.budget = new WriteBudget(settings.maxWaitingBytes());
     this.disk = new DiskSpace(folder, 2 * settings.maxLogBytes());
-    this.groupCommit = new GroupCommit(folder.toString(), engine, budget, disk);
+    this.mark = SyncedMark.open(files.folder(), files.sequence());
+    this.upkeep = new Upkeep(files, settings);
+    this.groupCommit =
+        new GroupCommit(
+            folder.toString(),
+            (batches, sync) -> {
+              engine.write(batches, sync);
+              if (sync) {
+                mark.advanceTo(files.sequence());
+              }
+              upkeep.onWritten(batches);
+            },
+            budget,
+            disk);
+    upkeep.start(mark);
   }
 
   /**
@@ -159,7 +179,7 @@ public final class Store implements StoreReader, AutoCloseable {
   /** Opens the files of a locked folder, and closes them if a later step fails. */
   private static Store open(
       Path folder, FolderLock lock, StoreSettings settings, UnaryOperator<Engine> wrap) {
-    RocksFiles files = RocksFiles.open(folder.resolve(FILES), settings);
+    RocksFiles files = RocksFiles.open(privateSubfolder(folder), settings);
     try {
       return new Store(folder, lock, files, settings, wrap.apply(files));
     } catch (RuntimeException e) {
@@ -168,7 +188,21 @@ public final class Store implements StoreReader, AutoCloseable {
     }
   }
 
-  /** Checks the format before the files are opened for writing, which would already change them. */
+  /** Creates the folder for RocksDB's files, or takes wider rights from an existing one. */
+  private static Path privateSubfolder(Path folder) {
+    try {
+      Path files = Files.createDirectories(folder.resolve(FILES));
+      PrivateFiles.restrictOrWarn(files);
+      return files;
+    } catch (IOException e) {
+      throw FolderLock.cannotWrite(folder, e);
+    }
+  }
+
+  /**
+   * Checks the format and the {@link SyncedMark} before the files are opened for writing, which
+   * would already change them.
+   */
   private static void checkFormat(Path folder, StoreSettings settings, Migrator migrator) {
     if (RocksFiles.exist(folder.resolve(FILES))) {
       try (RocksFiles meta = RocksFiles.openMeta(folder.resolve(FILES), settings)) {
@@ -308,6 +342,10 @@ public final class Store implements StoreReader, AutoCloseable {
         files.property("rocksdb.estimate-pending-compaction-bytes"));
   }
 
+  Upkeep upkeep() {
+    return upkeep;
+  }
+
   public Stats stats() {
     return groupCommit.stats();
   }
@@ -323,8 +361,10 @@ public final class Store implements StoreReader, AutoCloseable {
 
   /** Writes what is queued, closes the files and unlocks the folder. */
   @Override
-  public void close() {
+  public synchronized void close() {
     groupCommit.close();
+    upkeep.close();
+    mark.close();
     files.close();
     lock.close();
   }

@@ -6,7 +6,6 @@ import static dev.mesh.persistence.store.StoreFixtures.settings;
 import static dev.mesh.persistence.store.StoreFixtures.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -42,30 +42,6 @@ class StoreOpeningTest {
         write(store, i);
       }
       return killedCopy(store.folder(), temp.resolve("killed"));
-    }
-  }
-
-  private static void flipByte(Path file, long position) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      ByteBuffer one = ByteBuffer.allocate(1);
-      channel.read(one, position);
-      one.put(0, (byte) (one.get(0) ^ 0x55)).flip();
-      channel.write(one, position);
-    }
-  }
-
-  @Test
-  void cutsOffAnIncompleteWrite() throws IOException {
-    Path folder = killed();
-    Path log = logs(folder).get(0);
-    try (FileChannel channel = FileChannel.open(log, StandardOpenOption.WRITE)) {
-      channel.truncate(channel.size() - 100);
-    }
-    try (Store store = Store.open(folder, settings())) {
-      assertNotNull(store.get(Keyspace.EVENTS, utf8("key" + (WRITES - 2))));
-      assertNull(store.get(Keyspace.EVENTS, utf8("key" + (WRITES - 1))));
-      write(store, WRITES);
     }
   }
 
@@ -101,17 +77,6 @@ class StoreOpeningTest {
       channel.truncate(500);
     }
     assertThrows(StoreException.class, () -> Store.open(folder, settings()));
-  }
-
-  @Test
-  void refusesDamageBeforeTheEndOfTheLog() throws IOException {
-    Path folder = killed();
-    Path log = logs(folder).get(0);
-    flipByte(log, Files.size(log) / 2);
-    StoreException refusal =
-        assertThrows(StoreException.class, () -> Store.open(folder, settings()));
-    assertTrue(refusal.getMessage().contains("cannot be opened"), refusal.getMessage());
-    assertTrue(refusal.getMessage().contains(folder.toString()), refusal.getMessage());
   }
 
   @Test
@@ -177,6 +142,25 @@ class StoreOpeningTest {
         System.exit(7);
       }
     }
+  }
+
+  @Test
+  void keepsItsFilesPrivate() throws IOException {
+    Path folder = temp.resolve("data");
+    Path files = folder.resolve(Store.FILES);
+    Store.open(folder, settings()).close();
+    assertEquals("rwx------", rights(folder));
+    assertEquals("rwx------", rights(files));
+
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxr-x"));
+    Files.setPosixFilePermissions(files, PosixFilePermissions.fromString("rwxrwxr-x"));
+    Store.open(folder, settings()).close();
+    assertEquals("rwxrwxr-x", rights(folder));
+    assertEquals("rwx------", rights(files));
+  }
+
+  private static String rights(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
   }
 
   @Test

@@ -1,0 +1,207 @@
+package dev.mesh.persistence.store;
+
+import dev.mesh.persistence.Failures;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.TableProperties;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The store's background work: it syncs the {@link SyncedMark}, and gives the space of deleted and
+ * replaced values back. RocksDB drops such dead data only when further writes cause a compaction,
+ * and deletions are too small to cause one.
+ *
+ * <p>A deletion does not say how large its value was. So this class measures the live rows of a
+ * keyspace when its {@link ReclaimSchedule} allows, and compacts the keyspace if a quarter of its
+ * files is dead. Files with little dead data stay, and the next backup can link to them.
+ */
+final class Upkeep implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
+  private static final Duration ROUND = Duration.ofSeconds(5);
+  private static final Duration MARK_SYNC = Duration.ofSeconds(1);
+
+  /** Less dead data in a keyspace, or less data in the write-ahead log, is not worth any work. */
+  private static final long SLACK_BYTES = 4L << 20;
+
+  /** What RocksDB adds to each key: a sequence number and a type. */
+  private static final int KEY_SUFFIX_BYTES = 8;
+
+  /** RocksDB compacts in steps of less than this size, and frees each step's input. */
+  private static final long COMPACTION_STEP_BYTES = 2L << 30;
+
+  /** One keyspace, and the numbers of its changes since the last round. */
+  private record Watched(ReclaimSchedule schedule, AtomicLong puts, AtomicLong deletions) {}
+
+  private final RocksFiles files;
+  private final long flushBytes;
+  private final Map<Keyspace, Watched> keyspaces = new EnumMap<>(Keyspace.class);
+  private final AtomicLong unflushedBytes = new AtomicLong();
+
+  /** Has two threads, so that a long compaction does not delay the sync of the mark. */
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(2, Upkeep::thread);
+
+  private final CompactRangeOptions compaction =
+      new CompactRangeOptions()
+          .setExclusiveManualCompaction(false)
+          .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
+          .setCanceled(false); // RocksDB watches this flag only if it was set before the start
+
+  private final AtomicBoolean isStopped = new AtomicBoolean();
+  private boolean hasWarned;
+
+  Upkeep(RocksFiles files, StoreSettings settings) {
+    this.files = files;
+    this.flushBytes = Keyspace.values().length * settings.writeBufferBytes();
+    for (Keyspace keyspace : Keyspace.values()) {
+      keyspaces.put(
+          keyspace, new Watched(new ReclaimSchedule(), new AtomicLong(), new AtomicLong()));
+    }
+  }
+
+  private static Thread thread(Runnable task) {
+    Thread thread = new Thread(task, "mesh-store-upkeep");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  void start(SyncedMark mark) {
+    repeat(MARK_SYNC, mark::sync);
+    repeat(ROUND, () -> runRound(ROUND));
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // close() ends the repetition
+  private void repeat(Duration pause, Runnable work) {
+    threads.scheduleWithFixedDelay(work, pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Counts the changes of a write. */
+  void onWritten(List<Batch> batches) {
+    for (Batch batch : batches) {
+      unflushedBytes.addAndGet(batch.bytes());
+      for (Batch.Change change : batch.changes()) {
+        Watched watched = keyspaces.get(change.keyspace);
+        (change.kind == Batch.Kind.PUT ? watched.puts() : watched.deletions()).incrementAndGet();
+      }
+    }
+  }
+
+  /** Does the work that is due, {@code elapsed} after the previous round. Blocks. */
+  synchronized void runRound(Duration elapsed) {
+    if (isStopped.get()) {
+      return;
+    }
+    for (Watched it : keyspaces.values()) {
+      it.schedule().advance(elapsed.toNanos(), it.puts().getAndSet(0), it.deletions().getAndSet(0));
+    }
+    try {
+      flushIfQuiet();
+      for (Keyspace keyspace : Keyspace.values()) {
+        reclaimIfDue(keyspace);
+      }
+    } catch (RocksDBException | IOException | RuntimeException e) {
+      if (!isStopped.get() && !hasWarned) {
+        hasWarned = true;
+        LOG.warn(
+            "The store in {} cannot free the space of deleted data ({}), and will try again; check the disk's space and health",
+            files.folder(),
+            Failures.describe(e));
+      }
+    }
+  }
+
+  /** Frees the write-ahead log, which has every value until all keyspaces are flushed. */
+  private void flushIfQuiet() throws RocksDBException, IOException {
+    boolean isQuiet = keyspaces.values().stream().allMatch(it -> it.schedule().isQuiet());
+    if (isQuiet && unflushedBytes.get() >= SLACK_BYTES && hasRoomFor(0)) {
+      unflushedBytes.set(0);
+      files.flush();
+    }
+  }
+
+  private void reclaimIfDue(Keyspace keyspace) throws RocksDBException, IOException {
+    ReclaimSchedule schedule = keyspaces.get(keyspace).schedule();
+    if (isStopped.get() || !schedule.isDue()) {
+      return;
+    }
+    long began = System.nanoTime();
+    boolean isSettled = false;
+    try {
+      isSettled = !reclaim(keyspace);
+    } finally {
+      schedule.onSearched(System.nanoTime() - began, isSettled);
+    }
+  }
+
+  /**
+   * Compacts a keyspace if it has much dead data, and returns whether it had. Such data survives if
+   * an open view still needs it, or if the disk has no room for the compaction.
+   */
+  private boolean reclaim(Keyspace keyspace) throws RocksDBException, IOException {
+    long stored = 0; // before compression, like the live bytes
+    long onDisk = 0;
+    for (TableProperties table : files.tables(keyspace)) {
+      stored += table.getRawKeySize() + table.getRawValueSize();
+      onDisk += table.getDataSize();
+    }
+    long liveLimit = stored - Math.max(SLACK_BYTES, stored / 4);
+    long live = liveBytes(keyspace, liveLimit);
+    if (isStopped.get() || live >= liveLimit) {
+      return false;
+    }
+    if (hasRoomFor(Math.min(Math.min(live, onDisk), COMPACTION_STEP_BYTES))) {
+      files.compact(keyspace, compaction);
+    }
+    return true;
+  }
+
+  /** Returns the size of the live rows. Stops counting at {@code limit}. */
+  private long liveBytes(Keyspace keyspace, long limit) throws RocksDBException {
+    if (limit <= 0) {
+      return 0;
+    }
+    byte[] ignored = new byte[1];
+    long bytes = 0;
+    try (ReadOptions options = new ReadOptions().setFillCache(false);
+        RocksIterator rows = files.iterate(options, keyspace)) {
+      for (rows.seekToFirst(); rows.isValid() && bytes < limit && !isStopped.get(); rows.next()) {
+        bytes += rows.key(ignored) + KEY_SUFFIX_BYTES + rows.value(ignored);
+      }
+      rows.status();
+    }
+    return bytes;
+  }
+
+  /** Returns whether a flush and {@code bytes} more fit; filling the disk would stop all writes. */
+  private boolean hasRoomFor(long bytes) throws IOException {
+    return Files.getFileStore(files.folder()).getUsableSpace() > flushBytes + bytes;
+  }
+
+  /** Cancels the work, and waits until it no longer uses the files. */
+  @Override
+  public void close() {
+    if (isStopped.getAndSet(true)) {
+      return;
+    }
+    compaction.setCanceled(true);
+    threads.shutdown();
+    synchronized (this) {
+      compaction.close();
+    }
+  }
+}
