@@ -5,32 +5,57 @@ import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.protocols.raft.FollowerStatus;
 import dev.mesh.protocols.raft.Input;
 import dev.mesh.protocols.raft.Raft;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 
 /**
  * Decides when a replica's log is compacted, and up to which entry.
  *
  * <ul>
- *   <li>Nothing happens while the log is below {@code log-bytes-in-heap}.
- *   <li>Above this size, the log is compacted. An entry is kept if the state machine has not stored
- *       it yet, or if a follower still needs it.
+ *   <li>Above {@code log-bytes-in-heap}, the log is compacted. An entry is kept if the state
+ *       machine has not stored it yet, or if a follower still needs it.
  *   <li>Above twice this size, slow followers are ignored: they get a snapshot.
+ *   <li>A shorter log may hold values that have been deleted since. So it is also compacted when it
+ *       has been above 512 KiB for 15 seconds.
+ *   <li>A machine that has had unstored changes for five minutes is asked to store them, because
+ *       they may be deletions.
  * </ul>
  */
 final class LogCompactor {
+  private static final long SHORT_LOG_BYTES = 512 << 10;
+
+  private final Patience longLog = new Patience(Duration.ofSeconds(15));
+  private final Patience unstoredChanges = new Patience(Duration.ofMinutes(5));
+  private final LongSupplier nanoClock;
   private final Raft raft;
   private final StateMachine machine;
   private final GroupSettings settings;
 
   LogCompactor(Raft raft, StateMachine machine, GroupSettings settings) {
+    this(raft, machine, settings, System::nanoTime);
+  }
+
+  LogCompactor(Raft raft, StateMachine machine, GroupSettings settings, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.raft = raft;
     this.machine = machine;
     this.settings = settings;
   }
 
-  /** Returns whether the log is so large that it needs a compaction. */
+  /** Returns whether {@link #nextCompaction} has work to do. */
   boolean isNeeded() {
-    return raft.logBytes() > settings.logBytesInHeap();
+    return isLogDue() || isMachineDue();
+  }
+
+  private boolean isLogDue() {
+    long bytes = raft.logBytes();
+    return longLog.hasEnded(bytes > SHORT_LOG_BYTES) || bytes > settings.logBytesInHeap();
+  }
+
+  private boolean isMachineDue() {
+    return unstoredChanges.hasEnded(machine.storedIndex() < machine.appliedIndex());
   }
 
   /**
@@ -39,9 +64,14 @@ final class LogCompactor {
    * only heartbeats cause a flush.
    */
   Optional<Input> nextCompaction() {
-    if (!isNeeded()) {
+    if (isMachineDue()) {
+      unstoredChanges.restart();
+      machine.requestSnapshot(false);
+    }
+    if (!isLogDue()) {
       return Optional.empty();
     }
+    longLog.restart();
     long bytes = raft.logBytes();
     machine.requestSnapshot(bytes > settings.raft().log().maxLogBytes() / 2);
     long stored = machine.storedIndex();
@@ -55,5 +85,31 @@ final class LogCompactor {
         .mapToLong(FollowerStatus::matchIndex)
         .min()
         .orElse(orElse);
+  }
+
+  /** Measures how long a condition has held without a break. */
+  private final class Patience {
+    private final long limitNanos;
+    private OptionalLong sinceNanos = OptionalLong.empty();
+
+    Patience(Duration limit) {
+      this.limitNanos = limit.toNanos();
+    }
+
+    boolean hasEnded(boolean holds) {
+      if (!holds) {
+        restart();
+        return false;
+      }
+      long nowNanos = nanoClock.getAsLong();
+      if (sinceNanos.isEmpty()) {
+        sinceNanos = OptionalLong.of(nowNanos);
+      }
+      return nowNanos - sinceNanos.getAsLong() >= limitNanos;
+    }
+
+    void restart() {
+      sinceNanos = OptionalLong.empty();
+    }
   }
 }
