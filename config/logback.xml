@@ -4,6 +4,8 @@
        MESH_LOG_DIR=/var/log/mesh MESH_JAVA_OPTS=-Dlogback.configurationFile=config/logback.xml -->
 <configuration scan="true" scanPeriod="30 seconds">
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <!-- Logs a warning that repeats once a minute, with a count. -->
+  <turboFilter class="dev.mesh.node.RepeatFilter"/>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <filter class="ch.qos.logback.classic.filter.ThresholdFilter">

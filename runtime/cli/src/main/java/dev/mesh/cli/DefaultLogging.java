@@ -10,6 +10,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import dev.mesh.cli.client.PlainText;
+import dev.mesh.node.RepeatFilter;
 import java.nio.charset.Charset;
 import org.slf4j.Logger;
 
@@ -48,6 +49,9 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     console.setEncoder(encoder);
     console.start();
     loggers.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(console);
+    RepeatFilter repeats = new RepeatFilter();
+    repeats.start();
+    loggers.addTurboFilter(repeats);
     setLevels(loggers);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }

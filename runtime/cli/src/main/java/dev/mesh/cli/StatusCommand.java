@@ -92,6 +92,9 @@ final class StatusCommand implements Callable<Integer> {
     if (diagnosis.isObject()) {
       status.setAll((ObjectNode) diagnosis);
     }
+    if (diagnosis.has("shards")) { // one entry for each peer that has answered just now
+      status.put("peersUp", countUpAmong(peers, diagnosis.get("shards")));
+    }
     JsonNode upgrade = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/upgrade");
     if (upgrade.isObject()) {
       status.set("upgrade", upgrade);
@@ -116,6 +119,16 @@ final class StatusCommand implements Callable<Integer> {
   private static long count(JsonNode peers, String status) {
     return StreamSupport.stream(peers.spliterator(), false)
         .filter(peer -> peer.path("status").asText().equals(status))
+        .count();
+  }
+
+  /** The failure detector takes seconds to suspect a peer, so its word alone is not enough. */
+  private static long countUpAmong(JsonNode peers, JsonNode answers) {
+    List<String> answering = answers.findValuesAsText("peer");
+    return peers
+        .valueStream()
+        .filter(peer -> peer.path("status").asText().equals("up"))
+        .filter(peer -> answering.contains(peer.path("id").asText()))
         .count();
   }
 

@@ -30,6 +30,7 @@ class UpCommand implements Callable<Integer> {
   public Integer call() {
     try {
       Config settings = MeshNode.configuration(overrides());
+      MeshNode.awaitNetwork(settings);
       Doctor doctor = new Doctor(settings);
       doctor.logMachine();
       MeshNode node = MeshNode.start(settings, doctor::logSeeds);

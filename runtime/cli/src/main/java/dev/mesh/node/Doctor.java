@@ -1,14 +1,18 @@
 package dev.mesh.node;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.http.wire.Limits;
 import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.security.Exposure;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -142,6 +146,9 @@ public final class Doctor {
                     now.isAfter(EARLIEST),
                     "the time is " + now,
                     "set the clock, and run NTP")));
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
+      checks.add(openFiles(unix.getMaxFileDescriptorCount()));
+    }
     Path existing =
         Stream.iterate(folder, Path::getParent).filter(Files::exists).findFirst().orElseThrow();
     try {
@@ -169,10 +176,20 @@ public final class Doctor {
     } else if (Exposure.isLoopback(bindHost)) {
       boolean areSeedsLocal =
           otherSeeds().stream()
-              .allMatch(seed -> Exposure.isLoopback(seed.replaceAll(":\\d+$", "")));
+              .allMatch(seed -> Exposure.isLoopback(HostPort.parse(seed).orElseThrow().host()));
       return Check.of("host", areSeedsLocal, "only this machine can reach " + host, remedy);
     }
     return Check.of("host", true, "this machine is " + host, remedy);
+  }
+
+  /** Clients get half of the descriptors; the store and the other peers need the rest. */
+  static Check openFiles(long limit) {
+    int needed = 2 * Limits.MAX_CONNECTIONS;
+    return Check.of(
+        "files",
+        limit < 0 || limit >= needed,
+        "the limit of open files is " + (limit < 0 ? "off" : limit),
+        "raise it to %d with 'ulimit -n', or with LimitNOFILE for systemd".formatted(needed));
   }
 
   private Check space(Path existing) throws IOException {
@@ -220,7 +237,7 @@ public final class Doctor {
     return Check.of(
         "port",
         isFree || isRunning,
-        "%s:%d is %s".formatted(host, port, isFree ? "free" : use),
+        "%s is %s".formatted(new HostPort(host, port), isFree ? "free" : use),
         "stop the program that has it, or change " + option);
   }
 
@@ -280,10 +297,9 @@ public final class Doctor {
   }
 
   private static boolean isListening(String address) {
-    int colon = address.lastIndexOf(':');
-    int port = Integer.parseInt(address.substring(colon + 1));
+    HostPort peer = HostPort.parse(address).orElseThrow();
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address.substring(0, colon), port), CONNECT_MILLIS);
+      socket.connect(new InetSocketAddress(peer.host(), peer.port()), CONNECT_MILLIS);
       return true;
     } catch (IOException e) {
       return false;

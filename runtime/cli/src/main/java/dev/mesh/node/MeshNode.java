@@ -94,13 +94,27 @@ public final class MeshNode implements AutoCloseable {
    * mesh-node.conf}, then the defaults.
    */
   public static Config configuration(Config overrides) {
-    return MutualTls.applyTo(
+    Config config =
         OldSettings.translate(
             overrides
                 .withFallback(ConfigFactory.defaultOverrides())
                 .withFallback(ConfigFactory.parseResources("mesh-node.conf"))
                 .withFallback(ConfigFactory.defaultReference())
-                .resolve()));
+                .resolve());
+    return MutualTls.applyTo(OwnAddress.withBrackets(config));
+  }
+
+  /**
+   * Waits until the names that a peer needs for its start resolve, for at most two minutes.
+   *
+   * @param given the configuration from {@link #configuration}
+   * @throws ConfigException if a setting is wrong
+   * @throws NodeException if the time is over
+   */
+  public static void awaitNetwork(Config given) {
+    MeshSettings.of(given);
+    new NetworkWait(given, new OwnAddress.ThisMachine())
+        .run(NetworkWait.TIMEOUT, NetworkWait.PAUSE);
   }
 
   /**

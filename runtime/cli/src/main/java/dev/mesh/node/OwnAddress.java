@@ -3,7 +3,10 @@ package dev.mesh.node;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
+import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.security.Exposure;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -24,12 +27,12 @@ import java.util.Optional;
  * @param bind the address to listen on, if {@code hostname} resolves to a loopback address here
  */
 record OwnAddress(String hostname, Optional<InetAddress> bind) {
-  private static final String HOSTNAME = "pekko.remote.artery.canonical.hostname";
+  static final String HOSTNAME = "pekko.remote.artery.canonical.hostname";
 
   /**
    * The value of {@value #HOSTNAME} in {@code mesh-node.conf}, which {@link #completed} replaces.
    */
-  private static final String FROM_SEEDS = "<from-seeds>";
+  static final String FROM_SEEDS = "<from-seeds>";
 
   /** Answers questions about this machine's network. */
   interface Network {
@@ -39,6 +42,17 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
 
     /** Returns the local address that this machine uses to reach {@code address}. */
     Optional<InetAddress> sourceTo(InetAddress address);
+  }
+
+  /** Returns the configuration with brackets around an IPv6 address, which Pekko needs. */
+  static Config withBrackets(Config config) {
+    String host = config.getString(HOSTNAME);
+    String spelt = HostPort.withBrackets(host);
+    return spelt.equals(host)
+        ? config
+        : config.withValue(
+            HOSTNAME,
+            ConfigValueFactory.fromAnyRef(spelt).withOrigin(config.getValue(HOSTNAME).origin()));
   }
 
   /**
@@ -60,7 +74,7 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
   static OwnAddress of(List<String> seeds, Network network) {
     Map<String, InetAddress> hosts = new LinkedHashMap<>();
     for (String seed : seeds) {
-      String host = seed.replaceAll(":\\d+$", "");
+      String host = HostPort.parse(seed).orElseThrow().host();
       network.resolve(host).ifPresent(address -> hosts.put(host, address));
     }
     List<String> own =
@@ -74,7 +88,7 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
       return new OwnAddress("127.0.0.1", Optional.empty());
     }
     if (own.isEmpty() && source.isPresent()) {
-      return new OwnAddress(source.get().getHostAddress(), Optional.empty());
+      return new OwnAddress(spell(source.get()), Optional.empty());
     }
     if (own.size() != 1) {
       throw unknown(
@@ -84,10 +98,16 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
     }
     String host = own.get(0);
     boolean loopback = hosts.get(host).isLoopbackAddress();
-    if (loopback && source.isPresent() && (host.equals("localhost") || host.startsWith("127."))) {
+    boolean isLocalSpelling = host.equals("localhost") || host.matches("(127\\.|\\[).*");
+    if (loopback && source.isPresent() && isLocalSpelling) {
       throw unknown("other machines cannot reach this one at " + host);
     }
     return new OwnAddress(host, source.filter(address -> loopback));
+  }
+
+  /** Returns the usual text of an address. For IPv6, that is the short form of RFC 5952. */
+  private static String spell(InetAddress address) {
+    return HostPort.withBrackets(NetUtil.toAddressString(address));
   }
 
   private static ConfigException unknown(String why) {
@@ -97,7 +117,7 @@ record OwnAddress(String hostname, Optional<InetAddress> bind) {
             .formatted(why, HOSTNAME));
   }
 
-  private static final class ThisMachine implements Network {
+  static final class ThisMachine implements Network {
     private static final int ANY_PORT = 7600;
 
     @Override

@@ -143,6 +143,7 @@ class MainTest extends CommandTest {
     peer.become(PeerMode.READ_ONLY);
     assertEquals(3, mesh("status"));
     String status = printed();
+    assertTrue(status.contains("peers   0 up of"), "nobody has answered the diagnosis: " + status);
     assertTrue(status.contains("other does not answer\n    -> start it"), status);
     assertTrue(status.contains("the disk of fake is 90% full\n    -> make room"), status);
     assertTrue(status.contains("stop one more peer: no, because 1 of 2 peers are up"), status);

@@ -50,6 +50,12 @@ class DoctorTest {
   }
 
   @Test
+  void findsALowLimitOfOpenFiles() {
+    assertHas("open files is 1024 -> raise it to 8192", Doctor.openFiles(1024).text());
+    assertEquals(Optional.empty(), Doctor.openFiles(8192).remedy());
+  }
+
+  @Test
   void aSlowAnswerIsNotTakenForAWrongClock() {
     assertEquals(Optional.empty(), SeedChecks.clock("seed", 0, 4_900, 5_000).remedy());
     assertHas(

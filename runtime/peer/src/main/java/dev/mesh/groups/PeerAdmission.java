@@ -1,11 +1,10 @@
 package dev.mesh.groups;
 
+import dev.mesh.libraries.RepeatedWarnings;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.discovery.FoundedMesh;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,9 +23,7 @@ public final class PeerAdmission {
 
   private final PeerId self;
   private final FoundedMesh mesh;
-
-  /** For each refused peer, the reason that was logged last. */
-  private final Map<PeerId, String> logged = new ConcurrentHashMap<>();
+  private final RepeatedWarnings warnings = new RepeatedWarnings();
 
   private volatile long stamp;
   private volatile Directory directory;
@@ -74,9 +71,10 @@ public final class PeerAdmission {
    */
   boolean isAdmitted(PeerId peer, long folderStamp) {
     Optional<String> objection = directory.objection(peer, folderStamp);
-    if (objection.isPresent() && !objection.get().equals(logged.put(peer, objection.get()))) {
-      LOG.warn("The replicas of {} take no part in decisions: {}", peer, objection.get());
-    }
+    objection.ifPresent(
+        why ->
+            warnings.log(
+                LOG, "The replicas of %s take no part in decisions: %s".formatted(peer, why)));
     return objection.isEmpty();
   }
 }

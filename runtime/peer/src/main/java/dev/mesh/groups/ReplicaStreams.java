@@ -7,11 +7,13 @@ import dev.mesh.groups.link.LinkMessage;
 import dev.mesh.groups.link.LinkResolver;
 import dev.mesh.groups.link.LinkTransport;
 import dev.mesh.groups.link.ServiceMessages;
+import dev.mesh.groups.link.UnreachableLinks;
 import dev.mesh.persistence.serialization.WireTraffic;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.discovery.HostPort;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -65,10 +67,11 @@ final class ReplicaStreams implements AutoCloseable {
                 settings.linkPort(),
                 Math.max(settings.maxFrameBytes(), remotingFrameBytes(context))),
             loop,
-            host(WireTraffic.get(context.getSystem())));
+            host(WireTraffic.get(context.getSystem()), UnreachableLinks.get(context.getSystem())));
     resolver =
         context.spawn(
-            LinkResolver.create(environment.self(), network.refs(), links),
+            LinkResolver.create(
+                environment.self(), network.refs(), links, settings.advertisedLinkPort()),
             LinkResolver.NAME,
             loop());
     network.links().forwardTo(resolver);
@@ -104,7 +107,7 @@ final class ReplicaStreams implements AutoCloseable {
     return DispatcherSelector.fromConfig(EventLoop.DISPATCHER);
   }
 
-  private LinkTransport.Host host(WireTraffic traffic) {
+  private LinkTransport.Host host(WireTraffic traffic, UnreachableLinks unreachable) {
     return new LinkTransport.Host() {
       @Override
       public void onMessage(PeerId from, LinkMessage message) {
@@ -132,6 +135,16 @@ final class ReplicaStreams implements AutoCloseable {
       @Override
       public void resolve(PeerId peer) {
         resolver.tell(new LinkResolver.Resolve(peer));
+      }
+
+      @Override
+      public void onReached(PeerId peer) {
+        unreachable.onReached(peer);
+      }
+
+      @Override
+      public void onNotReached(PeerId peer, HostPort address) {
+        unreachable.onNotReached(peer, address);
       }
 
       @Override

@@ -75,10 +75,11 @@ final class ConditionPublisher {
     boolean isNewMode = mode != published.mode();
     published = next;
     peer.updates().publish(new ConditionChanged(mode, detail));
-    switch (mode) {
-      case STARTING -> LOG.info("Starting: {}", detail);
+    Condition actual = peer.state().condition(); // a full disk overrules the normal mode
+    switch (actual.mode()) {
+      case STARTING -> LOG.info("Starting: {}", actual.detail());
       case NORMAL -> LOG.info("Ready; registered peers: {}", peer.state().registry().size());
-      case READ_ONLY -> LOG.info("Read-only: {}", detail);
+      case READ_ONLY -> LOG.info("Read-only: {}", actual.detail());
     }
     if (isNewMode) {
       peer.record(new MeshEvent.ModeChanged(mode, detail));

@@ -146,6 +146,7 @@ abstract class ThreeReplicas {
         logBytesInHeap,
         1024,
         0,
+        0,
         new RaftSettings(
             new RaftSettings.Timing(1000, 1500, 50),
             new RaftSettings.Inflight(mib / 2, 64, 8192, 4L * mib),

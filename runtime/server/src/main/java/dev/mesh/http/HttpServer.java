@@ -4,6 +4,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.wire.Limits;
 import dev.mesh.http.wire.Listener;
+import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.security.PeerKeys;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -110,7 +111,7 @@ public final class HttpServer {
   }
 
   public String url() {
-    String host = settings.host().contains(":") ? "[" + settings.host() + "]" : settings.host();
+    String host = HostPort.withBrackets(settings.host());
     return "%s://%s:%s"
         .formatted(settings.keys().isPresent() ? "https" : "http", host, address().getPort());
   }

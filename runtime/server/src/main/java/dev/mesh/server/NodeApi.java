@@ -4,6 +4,7 @@ import dev.mesh.Mesh;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
+import dev.mesh.groups.link.UnreachableLinks;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.MeshApi;
@@ -74,8 +75,18 @@ final class NodeApi implements MeshApi {
     Optional<String> leader =
         state.group(GroupId.META).flatMap(GroupStatus::leader).map(PeerId::value);
     Optional<String> detail =
-        Optional.of(condition.detail()).filter(text -> condition.mode() != PeerMode.NORMAL);
+        Optional.of(condition.detail())
+            .filter(text -> condition.mode() != PeerMode.NORMAL)
+            .map(text -> text + closedPort(mesh.get()));
     return new Health(condition.mode(), state.self().value(), leader, detail);
+  }
+
+  /** Names a link port that is out of reach, because that may be why the peer does not work. */
+  private static String closedPort(Mesh mesh) {
+    return UnreachableLinks.get(mesh.system()).findings(mesh.self()).stream()
+        .findFirst()
+        .map(it -> "; %s; %s".formatted(it.what(), it.remedy()))
+        .orElse("");
   }
 
   @Override

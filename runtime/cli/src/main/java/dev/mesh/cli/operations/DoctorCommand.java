@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
     name = "doctor",
     mixinStandardHelpOptions = true,
     description =
-        "Check ports, host name, clocks, disk and seeds. Takes the same options as 'mesh up'. Exit code 1: something is wrong.")
+        "Check ports, host name, clocks, open files, disk and seeds. Takes the same options as 'mesh up'. Exit code 1: something is wrong.")
 public final class DoctorCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private PeerOptions peer;

@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.security.KeyFolder;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.security.PeerKeys;
 import dev.mesh.task.service.ExecSettings;
 import java.nio.file.Files;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -20,8 +20,6 @@ import picocli.CommandLine.Spec;
 
 /** The options of {@code mesh up} and {@code mesh doctor}, which describe a peer. */
 public final class PeerOptions {
-  private static final Pattern HOST_PORT = Pattern.compile("[^\\s:/@]+:\\d{1,5}");
-
   private static final String DEFAULT_DATA = "mesh-data";
 
   @Spec(Spec.Target.MIXEE)
@@ -196,8 +194,9 @@ public final class PeerOptions {
   private List<String> checkSeeds() {
     if (seeds != null) {
       for (String seed : seeds) {
-        if (!HOST_PORT.matcher(seed).matches()) {
-          throw wrongUsage("--seeds '%s' is not host:port, like 10.0.0.5:7600".formatted(seed));
+        if (HostPort.parse(seed).isEmpty()) {
+          throw wrongUsage(
+              "--seeds '%s' is not host:port, like %s".formatted(seed, HostPort.EXAMPLES));
         }
       }
     }

@@ -1,6 +1,7 @@
 package dev.mesh.groups.admin;
 
 import dev.mesh.groups.calls.GroupAdmin;
+import dev.mesh.libraries.RepeatedWarnings;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
@@ -119,6 +120,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
       LongSupplier nowMillis) {}
 
   private final Environment environment;
+  private final RepeatedWarnings warnings = new RepeatedWarnings();
   private final BalancerSettings settings;
   private final TimerScheduler<Command> timers;
   private final PresenceTracker presence;
@@ -306,14 +308,14 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
         .apply(command)
         .thenApply(
             answer -> {
-              answer.refusal().ifPresent(why -> LOG.warn("{} is refused: {}", command, why));
+              answer.refusal().ifPresent(why -> warnings.log(LOG, command + " is refused: " + why));
               return answer.isDone();
             });
   }
 
   private Behavior<Command> onCommandsDone(CommandsDone done) {
     if (done.failure() != null) {
-      LOG.warn("The directory could not be changed: {}", reason(done.failure()));
+      warnings.log(LOG, "The directory could not be changed: " + reason(done.failure()));
     }
     changed = done.changed();
     return endRound();
@@ -340,7 +342,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     GroupId group = done.group();
     if (done.failure() != null) {
       pauses.onFailure(group, nowMillis());
-      LOG.warn("{}: {} failed: {}", group, done.step(), reason(done.failure()));
+      warnings.log(LOG, "%s: %s failed: %s".formatted(group, done.step(), reason(done.failure())));
     } else {
       changed = true;
       pauses.onSuccess(group);

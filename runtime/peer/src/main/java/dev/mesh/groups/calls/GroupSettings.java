@@ -16,6 +16,7 @@ import java.time.Duration;
  * @param logBytesInHeap the size above which a group's log is compacted
  * @param snapshotChunkBytes the size of a snapshot's chunks on their way to a follower
  * @param linkPort where this peer accepts connections of other replicas; 0 for any free port
+ * @param advertisedLinkPort the port that other replicas connect to; 0 for the one that is bound
  */
 public record GroupSettings(
     int groups,
@@ -24,6 +25,7 @@ public record GroupSettings(
     long logBytesInHeap,
     int snapshotChunkBytes,
     int linkPort,
+    int advertisedLinkPort,
     RaftSettings raft) {
 
   /** The usual {@link #maxBatchBytes}. */
@@ -50,6 +52,14 @@ public record GroupSettings(
   /** Reads and checks {@code mesh.replication}. */
   public static GroupSettings of(CheckedConfig section) {
     long logBytesInHeap = section.bytes("log-bytes-in-heap", MIB, 1024L * MIB);
+    int linkPort = section.integer("link-port", 0, 65_535);
+    int advertisedLinkPort = section.integer("advertised-link-port", 0, 65_535);
+    if (advertisedLinkPort != 0 && linkPort == 0) {
+      throw section.refusal(
+          "advertised-link-port",
+          advertisedLinkPort,
+          "set mesh.replication.link-port to the port to which it is forwarded");
+    }
     return new GroupSettings(
         section.integer("groups", 1, Slices.COUNT),
         CallSettings.of(
@@ -59,7 +69,8 @@ public record GroupSettings(
         MAX_BATCH_BYTES,
         logBytesInHeap,
         SNAPSHOT_CHUNK_BYTES,
-        section.integer("link-port", 0, 65_535),
+        linkPort,
+        advertisedLinkPort,
         raft(
             section
                 .duration("election-timeout", Duration.ofMillis(20), Duration.ofMinutes(1))

@@ -1,6 +1,7 @@
 package dev.mesh.groups.link;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.discovery.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -53,6 +54,9 @@ final class Link {
    * When the connection was made, or when its last heartbeat arrived, by {@link System#nanoTime}.
    */
   private long heardNanos;
+
+  /** The address of the current attempt to connect; empty once the peer has answered there. */
+  private Optional<HostPort> unanswered = Optional.empty();
 
   /** Whether something was written since the last flush. */
   private boolean unflushed;
@@ -108,6 +112,7 @@ final class Link {
   void connectTo(String address, int port) {
     if (state == State.UNRESOLVED) {
       state = State.CONNECTING;
+      unanswered = Optional.of(new HostPort(address, port));
       connector.connect(this, address, port);
     }
   }
@@ -119,7 +124,7 @@ final class Link {
     }
     state = State.CONNECTED;
     channel = Optional.of(connection);
-    onHeartbeat();
+    heardNanos = System.nanoTime();
     LinkFrames.Hello hello =
         new LinkFrames.Hello(settings.mesh(), settings.self(), host.folderStamp(), peer);
     connection.write(LinkFrames.hello(connection.alloc(), hello), connection.voidPromise());
@@ -131,6 +136,10 @@ final class Link {
 
   void onHeartbeat() {
     heardNanos = System.nanoTime();
+    if (unanswered.isPresent()) {
+      unanswered = Optional.empty();
+      host.onReached(peer);
+    }
   }
 
   /** Closes the connection if it was silent for the idle time-out. */
@@ -146,6 +155,7 @@ final class Link {
     unflushed = false;
     if (state != State.CLOSED) {
       state = State.UNRESOLVED;
+      unanswered.ifPresent(address -> host.onNotReached(peer, address));
     }
   }
 

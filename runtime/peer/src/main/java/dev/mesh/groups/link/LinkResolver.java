@@ -38,18 +38,25 @@ public final class LinkResolver extends AbstractBehavior<LinkResolver.Command> {
   private final PeerRefs refs;
   private final LinkTransport links;
   private final String host;
+  private final int port;
   private final Map<PeerId, Long> askedAt = new HashMap<>();
 
-  public static Behavior<Command> create(PeerId self, PeerRefs refs, LinkTransport links) {
-    return Behaviors.setup(context -> new LinkResolver(context, self, refs, links));
+  /**
+   * @param advertisedPort the port that other peers are told; 0 for that of {@code links}
+   */
+  public static Behavior<Command> create(
+      PeerId self, PeerRefs refs, LinkTransport links, int advertisedPort) {
+    int port = advertisedPort == 0 ? links.port() : advertisedPort;
+    return Behaviors.setup(context -> new LinkResolver(context, self, refs, links, port));
   }
 
   private LinkResolver(
-      ActorContext<Command> context, PeerId self, PeerRefs refs, LinkTransport links) {
+      ActorContext<Command> context, PeerId self, PeerRefs refs, LinkTransport links, int port) {
     super(context);
     this.self = self;
     this.refs = refs;
     this.links = links;
+    this.port = port;
     this.host = context.getSystem().address().getHost().get();
   }
 
@@ -74,7 +81,7 @@ public final class LinkResolver extends AbstractBehavior<LinkResolver.Command> {
   }
 
   private Behavior<Command> onGetAddress(GetAddress request) {
-    request.replyTo().tell(new Address(self, host, links.port()));
+    request.replyTo().tell(new Address(self, host, port));
     return this;
   }
 

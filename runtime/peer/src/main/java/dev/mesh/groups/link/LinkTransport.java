@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.discovery.HostPort;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -147,6 +148,12 @@ public final class LinkTransport implements AutoCloseable {
 
     /** Looks for the address of a peer, and then calls {@link LinkTransport#connect}. */
     void resolve(PeerId peer);
+
+    /** Learns that a peer has answered on a new connection. */
+    default void onReached(PeerId peer) {}
+
+    /** Learns that an attempt to connect has failed, or has ended without an answer. */
+    default void onNotReached(PeerId peer, HostPort address) {}
 
     /**
      * Returns the stamp of this peer's data folder, by which other peers detect an old copy of the

@@ -1,6 +1,7 @@
 package dev.mesh.peer.operations;
 
 import dev.mesh.groups.link.EventLoop;
+import dev.mesh.groups.link.UnreachableLinks;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.serialization.WireMessage;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -42,6 +44,7 @@ public final class PeerHealthActor {
   private final Store store;
   private final Shards shards;
   private final AttemptCounts attempts;
+  private final UnreachableLinks links;
 
   private final Optional<PeerKeys> keys;
   private Optional<LeaderLoad> load = Optional.empty();
@@ -52,12 +55,9 @@ public final class PeerHealthActor {
   }
 
   private PeerHealthActor(
-      PeerState state,
-      Store store,
-      Optional<PeerKeys> keys,
-      Shards shards,
-      AttemptCounts attempts) {
-    this.attempts = attempts;
+      PeerState state, Store store, Optional<PeerKeys> keys, Shards shards, ActorSystem<?> system) {
+    this.attempts = AttemptCounts.get(system);
+    this.links = UnreachableLinks.get(system);
     this.keys = keys;
     this.state = state;
     this.store = store;
@@ -76,8 +76,7 @@ public final class PeerHealthActor {
             context -> {
               CompletableFuture<EventLoop> loop = EventLoop.of(context.getSystem());
               PeerHealthActor actor =
-                  new PeerHealthActor(
-                      state, store, keys, shards, AttemptCounts.get(context.getSystem()));
+                  new PeerHealthActor(state, store, keys, shards, context.getSystem());
               return Behaviors.withTimers(
                   timers -> {
                     timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
@@ -107,6 +106,7 @@ public final class PeerHealthActor {
     fullDisk().ifPresent(warnings::add);
     slowDisk().ifPresent(warnings::add);
     busyLeader.ifPresent(warnings::add);
+    warnings.addAll(links.findings(state.self()));
     warnings.addAll(attempts.slots().warnings(state.self()));
     keys.ifPresent(it -> warnings.addAll(it.warnings(state.self(), Instant.now())));
     Map<String, Integer> counts = new HashMap<>();

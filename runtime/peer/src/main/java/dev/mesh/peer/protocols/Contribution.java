@@ -1,6 +1,7 @@
 package dev.mesh.peer.protocols;
 
 import dev.mesh.callbacks.Lane;
+import dev.mesh.libraries.RepeatedWarnings;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.DoubleSupplier;
 import org.slf4j.Logger;
@@ -14,6 +15,7 @@ final class Contribution {
   private final DoubleSupplier supplier;
   private final Lane lane = Lane.serial();
   private final AtomicBoolean isSampling = new AtomicBoolean();
+  private final RepeatedWarnings warnings = new RepeatedWarnings();
   private volatile double latest = Double.NaN;
 
   Contribution(String name, DoubleSupplier supplier) {
@@ -35,7 +37,9 @@ final class Contribution {
       latest = supplier.getAsDouble();
     } catch (RuntimeException e) {
       latest = Double.NaN;
-      LOG.warn("The application failed to return its value of '{}'", name, e);
+      warnings
+          .admit("The application failed to return its value of '%s'".formatted(name))
+          .ifPresent(line -> LOG.warn(line, e));
     } finally {
       isSampling.set(false);
     }

@@ -12,6 +12,7 @@ import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.ReplicatedSettings;
 import dev.mesh.persistence.SettingWarning;
 import dev.mesh.protocols.directory.LedgerChoice;
+import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.security.MutualTls;
 import dev.mesh.task.service.TaskSettings;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
 /**
@@ -39,7 +39,7 @@ public record MeshSettings(
     Replication replication,
     TaskSettings tasks,
     MemorySettings memory) {
-  private static final Pattern HOST_PORT = Pattern.compile("[^\\s:/@]+:\\d{1,5}");
+  private static final String HOSTNAME = "pekko.remote.artery.canonical.hostname";
   private static final String FRAME_SIZE = "pekko.remote.artery.advanced.maximum-frame-size";
 
   /** The bytes that a frame needs for headers, names and numbers, in addition to the payload. */
@@ -69,6 +69,7 @@ public record MeshSettings(
     CheckedConfig replication = mesh.sub("replication");
     ReplicatedSettings.check(root);
     MutualTls.check(root);
+    checkHostname(root.getString(HOSTNAME));
     ProtocolSettings protocols = ProtocolSettings.of(mesh);
     List<String> seeds = seeds(mesh);
     if (protocols.discovery().expect() == 0 && seeds.isEmpty() && protocols.manageCluster()) {
@@ -105,15 +106,20 @@ public record MeshSettings(
   private static List<String> seeds(CheckedConfig mesh) {
     List<String> seeds = List.copyOf(mesh.config().getStringList("seeds"));
     for (String seed : seeds) {
-      if (!HOST_PORT.matcher(seed).matches() || port(seed) < 1 || port(seed) > 65_535) {
-        throw mesh.refusal("seeds", "'" + seed + "'", "give host:port, for example 10.0.0.5:7600");
+      if (HostPort.parse(seed).isEmpty()) {
+        throw mesh.refusal(
+            "seeds", "'" + seed + "'", "give host:port, for example " + HostPort.EXAMPLES);
       }
     }
     return seeds;
   }
 
-  private static int port(String hostPort) {
-    return Integer.parseInt(hostPort.substring(hostPort.lastIndexOf(':') + 1));
+  /** Pekko starts with a bare IPv6 address, but no other peer could parse its actors' paths. */
+  private static void checkHostname(String host) {
+    if (!host.equals(HostPort.withBrackets(host))) {
+      throw new ConfigException.BadValue(
+          HOSTNAME, "%s is an IPv6 address; write it as \"[%s]\"".formatted(host, host));
+    }
   }
 
   /**
