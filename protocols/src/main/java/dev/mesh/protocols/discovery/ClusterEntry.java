@@ -106,6 +106,15 @@ final class ClusterEntry {
         : registry;
   }
 
+  /**
+   * Returns the registered peers and the cluster's members; empty while the registry is unknown.
+   */
+  Optional<Set<PeerId>> currentPeers() {
+    Set<PeerId> peers = new HashSet<>(registry);
+    peers.addAll(cluster.members());
+    return registry.isEmpty() ? Optional.empty() : Optional.of(peers);
+  }
+
   /** Returns whether this actor system has not been a member of a cluster yet. */
   boolean isOutside() {
     return cluster.standing() == Standing.OUTSIDE;

@@ -23,16 +23,18 @@ final class Contacts {
 
   private final Contact self;
   private final List<String> seeds;
+  private final List<String> members;
   private final long timeoutMillis;
   private final Map<PeerId, Contact> known = new TreeMap<>();
 
   /** The last message of each peer that was heard within the time-out. */
   private final Map<PeerId, LastHello> heard = new TreeMap<>();
 
-  Contacts(Contact self, List<String> seeds, long timeoutMillis) {
+  Contacts(Contact self, DiscoverySettings settings) {
     this.self = self;
-    this.seeds = seeds.stream().filter(seed -> !seed.equals(self.address())).toList();
-    this.timeoutMillis = timeoutMillis;
+    this.seeds = settings.seeds().stream().filter(seed -> !seed.equals(self.address())).toList();
+    this.members = settings.members();
+    this.timeoutMillis = settings.contactTimeoutMillis();
   }
 
   /**
@@ -93,6 +95,16 @@ final class Contacts {
     heard.values().removeIf(last -> nowMillis - last.atMillis() > timeoutMillis);
   }
 
+  /** Drops and returns the silent contacts, except those of {@code keptPeers}. */
+  List<Contact> dropSilent(Set<PeerId> keptPeers) {
+    List<Contact> dropped =
+        known.values().stream()
+            .filter(it -> !isHeard(it.peer()) && !keptPeers.contains(it.peer()))
+            .toList();
+    dropped.forEach(it -> known.remove(it.peer()));
+    return dropped;
+  }
+
   /** Returns the last message of each contact that was heard within the time-out. */
   List<Hello> latestHellos() {
     return heard.values().stream().map(LastHello::hello).toList();
@@ -105,9 +117,24 @@ final class Contacts {
   /** Returns all addresses to greet, the seeds first, without this peer's own address. */
   List<String> addresses() {
     Set<String> addresses = new LinkedHashSet<>(seeds);
-    known.values().forEach(contact -> addresses.add(contact.address()));
+    addresses.addAll(members);
+    addresses.addAll(knownAddresses());
     addresses.remove(self.address());
     return new ArrayList<>(addresses);
+  }
+
+  /** Returns the addresses at which other peers are known. */
+  List<String> knownAddresses() {
+    return known.values().stream()
+        .map(Contact::address)
+        .filter(address -> !address.equals(self.address()))
+        .distinct()
+        .toList();
+  }
+
+  /** Returns the seeds at which no peer is known. */
+  List<String> vacantSeeds() {
+    return seeds.stream().filter(seed -> peerAt(seed).isEmpty()).toList();
   }
 
   /** Returns the seeds and the addresses of {@code peers}, without this peer's own address. */

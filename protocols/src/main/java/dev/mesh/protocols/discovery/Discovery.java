@@ -15,7 +15,8 @@ import java.util.Set;
  *
  * <p>A peer is settled when it belongs to a mesh and is in a cluster with a majority of the
  * registered peers. Until then, it greets all contacts and asks for answers. A settled peer greets
- * a few random contacts at each tick.
+ * a few random contacts at each tick. It drops the contacts of peers that have left, and greets the
+ * seeds at which no peer runs ever more rarely.
  *
  * <p>Where to find each rule:
  *
@@ -91,6 +92,11 @@ public final class Discovery {
      */
     record ContactLearned(Contact contact) implements Effect {}
 
+    /**
+     * Forget the contact, also on disk: its peer is silent, unregistered and not in the cluster.
+     */
+    record ContactDropped(Contact contact) implements Effect {}
+
     /** Form a cluster with this peer as its first member. */
     record FormCluster() implements Effect {}
 
@@ -136,6 +142,11 @@ public final class Discovery {
   /** When this peer was last unsettled or learned of a contact. */
   private long newsAtMillis;
 
+  /** How often the vacant seeds were greeted since this peer has settled or dropped a contact. */
+  private int seedRounds;
+
+  private long seedsGreetedAtMillis;
+
   /**
    * Creates the discovery of one run of a peer.
    *
@@ -151,7 +162,7 @@ public final class Discovery {
     this.self = self;
     this.settings = settings;
     this.random = random;
-    this.contacts = new Contacts(self, settings.seeds(), settings.contactTimeoutMillis());
+    this.contacts = new Contacts(self, settings);
     this.entry = new ClusterEntry(self.peer(), settings, contacts);
     this.attempt = new JoinAttempt(self.peer(), settings.contactTimeoutMillis(), contacts, entry);
     this.rules = new HelloRules(self, settings.meshName());
@@ -233,15 +244,37 @@ public final class Discovery {
     contacts.forgetSilent(nowMillis);
     otherReleases.forgetSilent(nowMillis);
     if (entry.isSettled()) {
-      random
-          .sample(contacts.addresses(), DiscoverySettings.FANOUT)
-          .forEach(address -> greet(address, false));
+      entry.currentPeers().ifPresent(this::dropContactsExcept);
+      greetSome(contacts.knownAddresses());
+      greetVacantSeeds(nowMillis);
     } else {
       newsAtMillis = nowMillis;
+      seedRounds = 0;
       greetAll();
     }
     enterCluster(nowMillis);
     attempt.tick(nowMillis).ifPresent(effects::add);
+  }
+
+  private void dropContactsExcept(Set<PeerId> peers) {
+    for (Contact gone : contacts.dropSilent(peers)) {
+      effects.add(new Effect.ContactDropped(gone));
+      seedRounds = 0; // a new peer may soon take over the address
+    }
+  }
+
+  /** A peer that starts at a seed's address may have no other seed, and waits to be greeted. */
+  private void greetVacantSeeds(long nowMillis) {
+    long pauseMillis = settings.vacantSeedPauses().after(seedRounds).toMillis();
+    if (seedRounds == 0 || nowMillis - seedsGreetedAtMillis >= pauseMillis) {
+      seedRounds++;
+      seedsGreetedAtMillis = nowMillis;
+      greetSome(contacts.vacantSeeds());
+    }
+  }
+
+  private void greetSome(List<String> addresses) {
+    random.sample(addresses, DiscoverySettings.FANOUT).forEach(address -> greet(address, false));
   }
 
   private void enterCluster(long nowMillis) {

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.discovery;
 
+import dev.mesh.protocols.Backoff;
 import java.time.Duration;
 import java.util.List;
 
@@ -8,12 +9,18 @@ import java.util.List;
  *
  * @param meshName the name of the mesh, which must be the same at all its peers
  * @param seeds host:port of the first contacts
+ * @param members host:port of the members of an application's cluster when this peer has joined it.
+ *     They are greeted only while this peer is unsettled
  * @param contactTimeoutMillis silence after which a contact counts as unreachable; at least {@value
  *     #TICKS}
  * @param isFollower whether this peer only follows a cluster that an application manages
  */
 public record DiscoverySettings(
-    String meshName, List<String> seeds, long contactTimeoutMillis, boolean isFollower) {
+    String meshName,
+    List<String> seeds,
+    List<String> members,
+    long contactTimeoutMillis,
+    boolean isFollower) {
   /** How many contacts a peer greets at each tick, once its cluster has a majority. */
   static final int FANOUT = 3;
 
@@ -26,8 +33,12 @@ public record DiscoverySettings(
   /** How many contact time-outs pass between two ticks of a quiet peer. */
   private static final int QUIET_TIMEOUTS = 5;
 
+  /** The most contact time-outs between two hellos to a seed at which no peer runs. */
+  private static final int VACANT_SEED_TIMEOUTS = 200;
+
   public DiscoverySettings {
     seeds = List.copyOf(seeds);
+    members = List.copyOf(members);
     if (contactTimeoutMillis < TICKS) {
       throw new IllegalArgumentException(
           "contact time-out of %d ms: use at least %d ms".formatted(contactTimeoutMillis, TICKS));
@@ -36,7 +47,13 @@ public record DiscoverySettings(
 
   /** Creates the settings of a peer that is no follower. */
   public DiscoverySettings(String meshName, List<String> seeds, long contactTimeoutMillis) {
-    this(meshName, seeds, contactTimeoutMillis, false);
+    this(meshName, seeds, List.of(), contactTimeoutMillis, false);
+  }
+
+  /** Returns the pauses between a settled peer's hellos to the seeds at which no peer runs. */
+  Backoff vacantSeedPauses() {
+    Duration timeout = Duration.ofMillis(contactTimeoutMillis);
+    return new Backoff(timeout, timeout.multipliedBy(VACANT_SEED_TIMEOUTS));
   }
 
   /**

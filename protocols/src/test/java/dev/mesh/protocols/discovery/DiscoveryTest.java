@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -188,6 +189,41 @@ class DiscoveryTest {
     assertEquals(21, hellos(core.handle(new Input.Tick(2))));
     core.handle(clusterChanged(peers("a", "b", "c"), peers("a", "b", "c")));
     assertEquals(3, hellos(core.handle(new Input.Tick(4))));
+  }
+
+  @Test
+  void dropsOnlyTheContactsOfPeersThatHaveLeft() {
+    Discovery core = discovery("a", ABC);
+    Contact[] others = {contact("c"), contact("joining"), contact("left")};
+    core.handle(new Input.HelloReceived(0, hello(contact("b"), ABC, OUTSIDE, others)));
+    core.handle(new Input.RegistryChanged(Set.copyOf(peers("a", "b", "c"))));
+    core.handle(new Input.Tick(10_000));
+    assertEquals(4, core.contacts().size(), "an unsettled peer may have an old registry");
+    core.handle(clusterChanged(peers("a", "b", "joining"), peers("a", "b")));
+    core.handle(new Input.HelloReceived(20_000, hello("new", ABC, OUTSIDE)));
+    List<Effect> effects = core.handle(new Input.Tick(20_000));
+    assertEquals(new Effect.ContactDropped(contact("left")), effects.get(0));
+    assertEquals(
+        peers("b", "c", "joining", "new"), core.contacts().stream().map(Contact::peer).toList());
+  }
+
+  @Test
+  void greetsAVacantSeedEverMoreRarelyAndAFormerMemberNever() {
+    Discovery core =
+        new Discovery(
+            contact("a"),
+            new DiscoverySettings("mesh", List.of("seed:1"), List.of("member:1"), 3_000, false),
+            new Random(1)::nextInt,
+            announcement(peer("a"), ABC),
+            List.of());
+    assertEquals(2, hellos(core.handle(new Input.Tick(0))));
+    core.handle(clusterChanged(peers("a", "b"), peers("a", "b")));
+    List<Integer> seconds =
+        IntStream.range(0, 2_000)
+            .filter(second -> hellos(core.handle(new Input.Tick(1_000L * second))) > 0)
+            .boxed()
+            .toList();
+    assertEquals(List.of(0, 3, 9, 21, 45, 93, 189, 381, 765, 1365, 1965), seconds);
   }
 
   @Test

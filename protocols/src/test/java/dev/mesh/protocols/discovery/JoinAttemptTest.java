@@ -116,7 +116,8 @@ class JoinAttemptTest {
     Discovery core =
         new Discovery(
             contact("a"),
-            new DiscoverySettings("mesh", List.of("a:1", "b:1", "c:1"), TIMEOUT, isFollower),
+            new DiscoverySettings(
+                "mesh", List.of("a:1", "b:1", "c:1"), List.of(), TIMEOUT, isFollower),
             new Random(1)::nextInt,
             announcement("a", mesh),
             List.of());

@@ -20,8 +20,6 @@ import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorInitializationException;
@@ -176,7 +174,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
             Subscribe.create(context.messageAdapter(SelfUp.class, up -> new IsUp()), SelfUp.class));
     protocols.startJoinActor(report -> self.tell(new Discovered(report)));
     if (protocols.joinsByDiscovery()) {
-      discover(settings.seeds());
+      discover();
     } else {
       condition.onDiscoveryStatus("waiting until the application has joined a cluster");
     }
@@ -216,18 +214,16 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     return this;
   }
 
-  private void discover(List<String> seeds) {
+  private void discover() {
     ActorRef<DiscoveryActor.Report> reports =
         getContext().messageAdapter(DiscoveryActor.Report.class, Discovered::new);
-    protocols.startDiscovery(metadata, seeds, reports);
+    protocols.startDiscovery(metadata, settings.seeds(), reports);
   }
 
   private Behavior<Command> onUp(IsUp event) {
     up = true;
     if (!protocols.joinsByDiscovery()) {
-      List<String> contacts = new ArrayList<>(settings.seeds());
-      contacts.addAll(members.allAddresses());
-      discover(contacts);
+      discover();
     }
     return serveIfReady();
   }

@@ -58,6 +58,11 @@ public final class PeerRefs {
     peers.put(contact.peer(), new Known(contact, new ConcurrentHashMap<>()));
   }
 
+  /** Removes a peer that has left, so that nothing is sent to its address any more. */
+  public void forget(PeerId peer) {
+    peers.remove(peer);
+  }
+
   public Optional<String> address(PeerId peer) {
     return Optional.ofNullable(peers.get(peer)).map(known -> known.contact().address());
   }

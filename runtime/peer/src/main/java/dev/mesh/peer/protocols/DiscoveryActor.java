@@ -163,6 +163,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
         new DiscoverySettings(
             peer.settings().discovery().meshName(),
             environment.seeds(),
+            check.joinsByDiscovery() ? List.of() : members.allAddresses(),
             contactTimeoutMillis,
             check.joinsByDiscovery() && !peer.settings().manageCluster());
     this.bootstrap =
@@ -346,6 +347,9 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
               new Bootstrap.Input.AnnouncementReceived(nowMillis(), it.announcement())));
     } else if (effect instanceof Discovery.Effect.ContactLearned it) {
       peer.refs().learn(it.contact());
+      metadata.save(discovery.contacts());
+    } else if (effect instanceof Discovery.Effect.ContactDropped it) {
+      peer.refs().forget(it.contact().peer());
       metadata.save(discovery.contacts());
     } else if (effect instanceof Discovery.Effect.PeerRefused it) {
       peer.record(new MeshEvent.PeerRefused(it.message()));

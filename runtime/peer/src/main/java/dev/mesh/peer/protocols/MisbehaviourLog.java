@@ -33,7 +33,8 @@ final class MisbehaviourLog {
   void report(PeerId sender, String protocol, String why) {
     recorder.record(sender, ReputationEvent.REFUSED_MESSAGE, 1);
     warnings
-        .admit("refused a %s message from %s: %s".formatted(protocol, sender, why))
+        .admit("refused a %s message from %s".formatted(protocol, sender)) // the sender chooses why
+        .map(line -> line + ": " + why)
         .ifPresent(
             line -> {
               LOG.warn("{}", line);
