@@ -10,6 +10,8 @@
  *   <li>{@code ClusterEntry} brings the peer into the cluster of its mesh, and out of a wrong one.
  * </ul>
  *
+ * <p>Before them, {@link dev.mesh.protocols.discovery.CloneCheck} stops a copy of a running peer.
+ *
  * <p>The package may use {@link dev.mesh.protocols.partition}, whose verdict says whether a peer
  * may enter the cluster.
  */

@@ -21,7 +21,7 @@ class AddressesTest {
 
   @Test
   void twoPeersFormAMeshOverIpv6() throws IOException {
-    assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null);
+    assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getAllByName("::1")[0]) != null);
     int port = Ports.free();
     String both =
         "mesh { expect = 2, replication.groups = 1, seeds = [\"[::1]:%d\"] }\n".formatted(port);

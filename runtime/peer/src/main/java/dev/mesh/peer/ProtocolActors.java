@@ -7,6 +7,7 @@ import dev.mesh.peer.join.JoinActor;
 import dev.mesh.peer.join.JoinCheck;
 import dev.mesh.peer.operations.HandlerActor;
 import dev.mesh.peer.operations.PeerHealthActor;
+import dev.mesh.peer.protocols.CloneCheckActor;
 import dev.mesh.peer.protocols.DiscoveryActor;
 import dev.mesh.peer.protocols.GossipActor;
 import dev.mesh.peer.protocols.GossipHub;
@@ -120,7 +121,7 @@ final class ProtocolActors {
       PeerMetadata metadata, List<String> seeds, ActorRef<DiscoveryActor.Report> reports) {
     guardian.watch(
         guardian.spawn(
-            DiscoveryActor.create(
+            CloneCheckActor.create(
                 new DiscoveryActor.Environment(
                     peer, metadata, seeds, reports, recorder, joinCheck)),
             PeerActor.DISCOVERY.path(),

@@ -42,6 +42,8 @@ public final class LinkResolver extends AbstractBehavior<LinkResolver.Command> {
   private final Map<PeerId, Long> askedAt = new HashMap<>();
 
   /**
+   * Creates the actor.
+   *
    * @param advertisedPort the port that other peers are told; 0 for that of {@code links}
    */
   public static Behavior<Command> create(

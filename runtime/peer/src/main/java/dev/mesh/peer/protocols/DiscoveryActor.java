@@ -87,7 +87,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
 
   private record Quarantined(String by) implements Command {}
 
-  private enum Event implements Command {
+  enum Event implements Command {
     TICK,
     CLUSTER_CHANGED
   }

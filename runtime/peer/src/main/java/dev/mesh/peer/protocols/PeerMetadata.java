@@ -9,6 +9,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.discovery.CloneCheck;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.FoundingSet;
@@ -34,6 +35,7 @@ public final class PeerMetadata {
   private static final String PROMISE = "promise";
   private static final String FORGOTTEN = "forgotten";
   private static final String CONTACTS = "contacts";
+  private static final String ADDRESS = "address";
   private static final String DIRECTORY = "directory";
   private static final String INCARNATION = "incarnation";
   private static final String STAMP = "stamp";
@@ -165,6 +167,18 @@ public final class PeerMetadata {
         contacts.stream()
             .map(known -> known.peer() + " " + known.incarnation() + " " + known.address())
             .collect(Collectors.joining("\n")));
+  }
+
+  /** Returns the last run of this peer; empty if it had no mesh, or has not saved its address. */
+  Optional<CloneCheck.LastRun> lastRun() {
+    return identity
+        .meta(ADDRESS)
+        .flatMap(
+            address -> mesh().map(it -> new CloneCheck.LastRun(text(address), it, contacts())));
+  }
+
+  void saveAddress(String address) {
+    put(ADDRESS, address);
   }
 
   /** Returns the latest directory that this peer has saved. */
