@@ -44,6 +44,15 @@ public sealed interface DecisionAnswer {
     return DecisionRefusal.NO_SUCH_DECISION.with(id.substring(0, Math.min(id.length(), 100)));
   }
 
+  /**
+   * Returns whether the call was refused for a reason that may pass, so that a copy of the call
+   * could succeed. After any other answer, a copy changes nothing.
+   */
+  default boolean isPassingRefusal() {
+    return this instanceof Refused it
+        && (it.reason() == Reason.NOT_FOUND || it.reason() == Reason.TOO_MUCH);
+  }
+
   default Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(256);
     if (this instanceof Found it) {

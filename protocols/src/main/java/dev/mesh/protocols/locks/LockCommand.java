@@ -34,7 +34,7 @@ public sealed interface LockCommand {
   record Expire(String session, long renewals) implements LockCommand {}
 
   /**
-   * Asks for a lock.
+   * Asks for a lock. A refusal ends the request, so the request cannot get the lock later.
    *
    * @param request the session's number for this request
    * @param waits whether to wait for the lock if others hold it
@@ -52,6 +52,17 @@ public sealed interface LockCommand {
       boolean joins,
       long at)
       implements LockCommand {}
+
+  /**
+   * A request in the log of release 8b0f8337, which a refusal did not end. Such a log must replay
+   * to the same grants and tokens.
+   */
+  record OldAcquire(Acquire request) implements LockCommand {
+    @Override
+    public String session() {
+      return request.session();
+    }
+  }
 
   /**
    * Withdraws a request. If the request has already been granted, the session keeps the lock, and
@@ -88,11 +99,12 @@ public sealed interface LockCommand {
   int RENEW = 2;
   int CLOSE = 3;
   int EXPIRE = 4;
-  int ACQUIRE = 5;
+  int OLD_ACQUIRE = 5;
   int STOP_WAITING = 6;
   int CANCEL = 7;
   int RELEASE = 8;
   int RAISE_TOKENS = 9;
+  int ACQUIRE = 10;
 
   default Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(128);
@@ -105,9 +117,9 @@ public sealed interface LockCommand {
     } else if (this instanceof Expire it) {
       out.u8(EXPIRE).text(it.session).i64(it.renewals);
     } else if (this instanceof Acquire it) {
-      out.u8(ACQUIRE).text(it.session).text(it.lock).i64(it.request);
-      out.i32(it.permits.wanted()).i32(it.permits.all());
-      out.u8(it.waits ? 1 : 0).u8(it.joins ? 1 : 0).i64(it.at);
+      writeAcquire(it, out.u8(ACQUIRE));
+    } else if (this instanceof OldAcquire it) {
+      writeAcquire(it.request, out.u8(OLD_ACQUIRE));
     } else if (this instanceof StopWaiting it) {
       out.u8(STOP_WAITING).text(it.session).text(it.lock).i64(it.request).u8(it.joins ? 1 : 0);
     } else if (this instanceof Cancel it) {
@@ -136,20 +148,30 @@ public sealed interface LockCommand {
       case RENEW -> new Renew(in.text());
       case CLOSE -> new Close(in.text());
       case EXPIRE -> new Expire(in.text(), in.i64());
-      case ACQUIRE ->
-          new Acquire(
-              in.text(),
-              in.text(),
-              in.i64(),
-              new Permits(in.i32(), in.i32()),
-              in.flag(),
-              in.flag(),
-              in.i64());
+      case ACQUIRE -> readAcquire(in);
+      case OLD_ACQUIRE -> new OldAcquire(readAcquire(in));
       case STOP_WAITING -> new StopWaiting(in.text(), in.text(), in.i64(), in.flag());
       case CANCEL -> new Cancel(in.text(), in.text(), in.i64());
       case RELEASE -> new Release(in.text(), in.text(), in.i64());
       case RAISE_TOKENS -> new RaiseTokens(in.i64());
       default -> throw new MalformedException("a lock command has the unknown kind " + kind);
     };
+  }
+
+  private static void writeAcquire(Acquire it, BinaryWriter out) {
+    out.text(it.session).text(it.lock).i64(it.request);
+    out.i32(it.permits.wanted()).i32(it.permits.all());
+    out.flag(it.waits).flag(it.joins).i64(it.at);
+  }
+
+  private static Acquire readAcquire(BinaryReader in) {
+    return new Acquire(
+        in.text(),
+        in.text(),
+        in.i64(),
+        new Permits(in.i32(), in.i32()),
+        in.flag(),
+        in.flag(),
+        in.i64());
   }
 }

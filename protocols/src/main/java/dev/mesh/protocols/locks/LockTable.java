@@ -105,7 +105,13 @@ public final class LockTable {
               claim.session().equals(it.session())
                   && (it.token() == 0 || claim.token() == it.token()));
     } else if (command instanceof Acquire it) {
-      return acquire(it, session);
+      LockAnswer answer = acquire(it, session);
+      if (answer.outcome() != Outcome.GRANTED && answer.outcome() != Outcome.WAITING) {
+        session.requestEnded(it.request());
+      }
+      return answer;
+    } else if (command instanceof LockCommand.OldAcquire it) {
+      return acquire(it.request(), session);
     }
     return LockAnswer.DONE;
   }

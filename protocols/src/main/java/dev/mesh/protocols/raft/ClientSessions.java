@@ -77,6 +77,10 @@ public final class ClientSessions {
     return sessions.size();
   }
 
+  boolean isOpen(String session) {
+    return sessions.containsKey(session);
+  }
+
   /**
    * Opens a session. If there are too many, closes the least recently used one.
    *

@@ -3,23 +3,31 @@ package dev.mesh.protocols.locks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.locks.LockAnswer.Outcome;
 import dev.mesh.protocols.locks.SessionLease.Moment;
+import dev.mesh.protocols.raft.NumberedCommands;
 import dev.mesh.protocols.simulation.EventQueue;
 import dev.mesh.protocols.simulation.SeededRandom;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Simulates clients that compete for one lock, and a log that commits their commands late, twice or
  * not at all. Clients crash, freeze and go on, and their clocks drift by up to {@value #MAX_DRIFT}
  * percent. Replicas apply the log with delays, and lead in turns. After each step, at most one
- * client believes that it holds the lock.
+ * client believes that it holds the lock, and no refused request holds it or waits for it. As
+ * behind a router, a copy may come seconds late, and the caller gets only the first answer.
  */
 final class LockSimulation {
   private static final int MAX_DRIFT = 4;
   private static final long TIMEOUT = 2_000;
   private static final long FAULTS_UNTIL = 120_000;
   private static final long END = 180_000;
+  private static final long CALL_TIMEOUT = 5_000;
+
+  private record Request(String session, long number) {}
 
   private final class Client {
     final double speed = 1 + (draws.below(2 * MAX_DRIFT + 1) - MAX_DRIFT) / 100.0;
@@ -84,7 +92,8 @@ final class LockSimulation {
       }
       renew();
       if (token > 0 && draws.chance(50)) {
-        release(new LockCommand.Release(session, "lock", token));
+        long released = joins && draws.chance(50) ? 0 : token;
+        release(new LockCommand.Release(session, "lock", released), sender.begin());
         token = 0;
         request++;
         releases++;
@@ -98,14 +107,16 @@ final class LockSimulation {
     }
 
     /** Repeats the release until it is acknowledged, or the session has ended. */
-    private void release(LockCommand command) {
+    private void release(LockCommand command, long number) {
       releasing = command;
-      propose(command, answer -> releasing = releasing == command ? null : releasing);
+      send(command, number, answer -> releasing = releasing == command ? null : releasing);
       events.after(
           1_000,
           () -> {
             if (releasing == command) {
-              release(command);
+              release(command, number);
+            } else {
+              sender.end(number);
             }
           });
     }
@@ -124,7 +135,8 @@ final class LockSimulation {
 
     private void acquire() {
       request += joins ? 1 : 0;
-      ask(new LockCommand.Acquire(session, "lock", request, Permits.EXCLUSIVE, true, joins, 0));
+      boolean waits = draws.chance(70);
+      ask(new LockCommand.Acquire(session, "lock", request, Permits.EXCLUSIVE, waits, joins, 0));
     }
 
     /** Sends a command. If the request has obtained the lock, the answer contains the grant. */
@@ -134,6 +146,9 @@ final class LockSimulation {
       propose(
           command,
           answer -> {
+            if (answer.outcome() == Outcome.NOT_GRANTED) {
+              refused.add(new Request(command.session(), asked));
+            }
             if (before != releases) {
               return; // an answer that is too late
             } else if (answer.outcome() == Outcome.GRANTED) {
@@ -151,13 +166,28 @@ final class LockSimulation {
   private static final class Replica {
     final SessionExpiry expiry = new SessionExpiry();
     LockTable table = new LockTable();
+    NumberedCommands numbered = new NumberedCommands();
     int applied;
+
+    Bytes apply(Bytes entry, long now) {
+      return numbered.apply(
+          entry,
+          bytes -> {
+            LockCommand command = LockCommand.fromBytes(bytes);
+            LockAnswer answer = table.apply(command);
+            expiry.applied(command, table, now);
+            return answer.toBytes();
+          },
+          answer -> true);
+    }
   }
 
   private final SeededRandom draws;
   private final EventQueue events = new EventQueue();
-  private final List<LockCommand> log = new ArrayList<>();
-  private final LockTable committed = new LockTable();
+  private final List<Bytes> log = new ArrayList<>();
+  private final Replica committed = new Replica();
+  private final NumberedCommands.Sender sender = new NumberedCommands.Sender("peer");
+  private final Set<Request> refused = new HashSet<>();
   private final List<Client> clients = new ArrayList<>();
   private final List<Replica> replicas = List.of(new Replica(), new Replica(), new Replica());
   private Replica leader = replicas.get(0);
@@ -188,25 +218,54 @@ final class LockSimulation {
     return events.now() < FAULTS_UNTIL;
   }
 
-  /** Commits a command after a while, unless it is lost. Its answer may be lost, too. */
+  /** Sends a command, and passes on its first answer. */
   private void propose(LockCommand command, Consumer<LockAnswer> receiver) {
+    long number = sender.begin();
+    boolean[] isAnswered = {false};
+    events.after(CALL_TIMEOUT, () -> sender.end(number));
+    send(
+        command,
+        number,
+        answer -> {
+          if (!isAnswered[0]) {
+            isAnswered[0] = true;
+            sender.end(number);
+            receiver.accept(answer);
+          }
+        });
+  }
+
+  /** Commits a command after a while, unless it is lost. Its answer may be lost, too. */
+  private void send(LockCommand command, long number, Consumer<LockAnswer> receiver) {
     if (faults() && draws.chance(5)) {
       return;
     }
-    int times = faults() && draws.chance(5) ? 2 : 1;
-    for (int i = 0; i < times; i++) {
-      events.after(draws.between(1, faults() ? 400 : 20), () -> commit(command, receiver));
+    Bytes entry = sender.wrap(number, command.toBytes());
+    events.after(draws.between(1, faults() ? 400 : 20), () -> commit(entry, receiver));
+    if (faults() && draws.chance(20)) {
+      events.after(draws.between(1, 4_000), () -> commit(entry, receiver));
     }
   }
 
-  private void commit(LockCommand command, Consumer<LockAnswer> receiver) {
-    log.add(LockCommand.fromBytes(command.toBytes()));
-    LockAnswer answer = committed.apply(command);
+  private void commit(Bytes entry, Consumer<LockAnswer> receiver) {
+    log.add(entry);
+    Bytes answer = committed.apply(entry, events.now());
     trace = trace * 31 + answer.hashCode() + events.now();
-    if (!faults() || !draws.chance(5)) {
-      events.after(draws.between(1, faults() ? 400 : 20), () -> receive(answer, receiver));
+    if (!answer.equals(NumberedCommands.FORGOTTEN) && (!faults() || !draws.chance(5))) {
+      events.after(
+          draws.between(1, faults() ? 400 : 20),
+          () -> receive(LockAnswer.fromBytes(answer), receiver));
     }
     checkBelievers();
+    checkRefused();
+  }
+
+  private void checkRefused() {
+    boolean hasClaim =
+        committed.table.lock("lock").stream()
+            .flatMap(lock -> Stream.concat(lock.holders().stream(), lock.waiting().stream()))
+            .anyMatch(claim -> refused.contains(new Request(claim.session(), claim.request())));
+    check(!hasClaim, "a refused request holds the lock or waits for it");
   }
 
   private void receive(LockAnswer answer, Consumer<LockAnswer> receiver) {
@@ -231,14 +290,14 @@ final class LockSimulation {
 
   private void apply(Replica replica) {
     while (replica.applied < log.size()) {
-      LockCommand command = log.get(replica.applied++);
-      replica.table.apply(command);
-      replica.expiry.applied(command, replica.table, events.now());
+      replica.apply(log.get(replica.applied++), events.now());
     }
     if (draws.chance(1)) {
       Bytes snapshot = replica.table.toBytes();
       replica.table = LockTable.fromBytes(snapshot);
       check(replica.table.toBytes().equals(snapshot), "a snapshot differs");
+      check(snapshot.equals(committed.table.toBytes()), "a replica differs");
+      replica.numbered = NumberedCommands.fromBytes(replica.numbered.toBytes());
     }
   }
 

@@ -91,6 +91,30 @@ class LockTableTest {
   }
 
   @Test
+  void aCopyOfARefusedRequestGetsNothing() {
+    acquire("a", 1);
+    assertEquals(Outcome.NOT_GRANTED, acquire("b", 1, Permits.EXCLUSIVE, false).outcome());
+    assertEquals(Outcome.REFUSED, acquire("c", 1, Permits.oneOf(3), true).outcome());
+    release("a", 1);
+
+    acquire("b", 1, Permits.EXCLUSIVE, false);
+    acquire("c", 1, Permits.oneOf(3), true);
+    assertEquals(List.of(), table.locksAfter(""));
+  }
+
+  @Test
+  void aStoredLogKeepsTheGrantThatItGaveToACopy() {
+    BinaryWriter stored = new BinaryWriter(64).u8(5).text("b").text("lock").i64(1);
+    stored.i32(Permits.EXCLUSIVE.wanted()).i32(Permits.EXCLUSIVE.all());
+    LockCommand attempt = LockCommand.fromBytes(stored.flag(false).flag(false).i64(0).done());
+    acquire("a", 1);
+    assertEquals(Outcome.NOT_GRANTED, table.apply(attempt).outcome());
+    release("a", 1);
+
+    assertEquals(2, table.apply(attempt).token());
+  }
+
+  @Test
   void doesNotWaitIfTheClientDoesNotWantTo() {
     acquire("a", 1);
     assertEquals(Outcome.NOT_GRANTED, acquire("b", 1, Permits.EXCLUSIVE, false).outcome());

@@ -8,6 +8,7 @@ import dev.mesh.protocols.decision.DecisionCommand;
 import dev.mesh.protocols.decision.DecisionExpiry;
 import dev.mesh.protocols.decision.DecisionTable;
 import dev.mesh.protocols.decision.Motion;
+import dev.mesh.statemachine.inmemory.NumberedMachine;
 import dev.mesh.statemachine.inmemory.ServiceGroup;
 import java.time.Duration;
 import java.util.Collection;
@@ -41,10 +42,11 @@ final class RaftProtocol implements VotingProtocol {
     group.host(this::newMachine, LEADER_INTERVAL, () -> replica.ifPresent(this::lead));
   }
 
-  private DecisionMachine newMachine() {
+  private NumberedMachine newMachine() {
     DecisionMachine machine = new DecisionMachine();
     replica = Optional.of(machine);
-    return machine;
+    return new NumberedMachine(
+        machine, answer -> DecisionAnswer.fromBytes(answer).isPassingRefusal());
   }
 
   private void lead(DecisionMachine machine) {

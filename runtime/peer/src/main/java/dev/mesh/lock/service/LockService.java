@@ -20,6 +20,7 @@ import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import dev.mesh.protocols.locks.SessionExpiry;
 import dev.mesh.protocols.locks.SessionLease;
+import dev.mesh.statemachine.inmemory.NumberedMachine;
 import dev.mesh.statemachine.inmemory.ServiceGroup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ import org.apache.pekko.actor.typed.Props;
 
 /**
  * Implements locks and sessions at this peer. One Raft group keeps the table of all locks, and is
- * created on first use. Commands are idempotent, and are retried until a majority answers or the
+ * created on first use. Commands are retried under the same number until a majority answers or the
  * caller's time-out expires.
  */
 public final class LockService implements Locks {
@@ -98,7 +99,10 @@ public final class LockService implements Locks {
     SessionExpiry expiry = new SessionExpiry();
     this.actor = parent.spawn(LockActor.create(group, expiry), LockActor.NAME, Props.empty());
     group.host(
-        () -> new LockMachine(expiry, grant -> actor.accept(new LockActor.Granted(grant))),
+        () ->
+            new NumberedMachine(
+                new LockMachine(expiry, grant -> actor.accept(new LockActor.Granted(grant))),
+                answer -> true),
         () -> actor.accept(LockActor.Signal.REPLICA_OPENED));
   }
 
@@ -178,20 +182,22 @@ public final class LockService implements Locks {
     long deadlineNanos = System.nanoTime() + retryTimeout.toNanos();
     BooleanSupplier isOver =
         () -> isObsolete.getAsBoolean() || System.nanoTime() - deadlineNanos > 0;
-    repeat(command, isOver, 1)
+    ServiceGroup.Proposal proposal = group.begin(command.toBytes());
+    repeat(proposal, isOver, 1)
+        .whenComplete((answer, failure) -> proposal.end())
         .whenComplete((answer, failure) -> call.settle(answer, Failures.unwrap(failure)));
     return call;
   }
 
   private CompletionStage<LockAnswer> repeat(
-      LockCommand command, BooleanSupplier isOver, int attempt) {
-    return group
-        .propose(command.toBytes())
+      ServiceGroup.Proposal proposal, BooleanSupplier isOver, int attempt) {
+    return proposal
+        .send()
         .thenApply(LockAnswer::fromBytes)
         .exceptionallyCompose(
             failure ->
                 Failures.unwrap(failure) instanceof ReplicatedLogException && !isOver.getAsBoolean()
-                    ? after(BACKOFF.after(attempt), () -> repeat(command, isOver, attempt + 1))
+                    ? after(BACKOFF.after(attempt), () -> repeat(proposal, isOver, attempt + 1))
                     : CompletableFuture.failedStage(unavailable(failure)));
   }
 

@@ -3,15 +3,15 @@ package dev.mesh.statemachine.inmemory;
 import dev.mesh.groups.calls.CommitSignals;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
-import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
-import dev.mesh.statemachine.ReplicatedMachine;
+import dev.mesh.protocols.raft.NumberedCommands;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,7 +23,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * The group of a state machine that belongs to the mesh itself, such as the table of locks. The
  * group is created when any peer first sends it a command or a query, so an unused service costs
- * nothing. All commands must be safe to apply twice. Stages fail with {@link
+ * nothing. Commands are numbered, so that a late copy has no effect. Stages fail with {@link
  * ReplicatedLogException}. Thread-safe.
  */
 public final class ServiceGroup {
@@ -33,6 +33,10 @@ public final class ServiceGroup {
   private final Supplier<Directory> directory;
   private final ReplicatedLogExtension logs;
   private final AtomicBoolean isOpened = new AtomicBoolean();
+
+  /** Guarded by itself. */
+  private final NumberedCommands.Sender sender =
+      new NumberedCommands.Sender(UUID.randomUUID().toString());
 
   /** The latest attempt to create the group; null before the first. */
   private CompletableFuture<GroupId> creation;
@@ -55,7 +59,7 @@ public final class ServiceGroup {
    * @param machine creates an empty machine for the replica
    * @param leaderTick runs after each {@code interval} while the replica leads
    */
-  public void host(Supplier<ReplicatedMachine> machine, Duration interval, Runnable leaderTick) {
+  public void host(Supplier<NumberedMachine> machine, Duration interval, Runnable leaderTick) {
     Runnable tick =
         () -> {
           if (isLeader()) {
@@ -76,7 +80,7 @@ public final class ServiceGroup {
    * @param machine creates an empty machine for the replica
    * @param onOpened runs once, when this peer opens its first replica
    */
-  public void host(Supplier<ReplicatedMachine> machine, Runnable onOpened) {
+  public void host(Supplier<NumberedMachine> machine, Runnable onOpened) {
     MachineRegistry.get(system)
         .register(
             name,
@@ -119,11 +123,63 @@ public final class ServiceGroup {
     return known().filter(groups::hasReplica).isPresent();
   }
 
-  /** Applies a command at least once, and returns the machine's answer. */
+  /** Applies a command, and returns the machine's answer. */
   public CompletionStage<Bytes> propose(Bytes command) {
-    return open()
-        .thenCompose(group -> logs.log().propose(group, command))
-        .thenApply(ReplicatedLog.Applied::answer);
+    Proposal proposal = begin(command);
+    return proposal.send().whenComplete((answer, failure) -> proposal.end());
+  }
+
+  /** Begins a command that the caller may send several times, and must end. */
+  public Proposal begin(Bytes command) {
+    return new Proposal(command);
+  }
+
+  /** A command whose attempts all have the same number. */
+  public final class Proposal {
+    private final Bytes command;
+    private long number; // guarded by the sender
+
+    private Proposal(Bytes command) {
+      this.command = command;
+      takeNumber();
+    }
+
+    private void takeNumber() {
+      synchronized (sender) {
+        sender.end(number);
+        number = sender.begin();
+      }
+    }
+
+    /** Makes an attempt, and returns the machine's first answer to the command. */
+    public CompletionStage<Bytes> send() {
+      return open()
+          .thenCompose(group -> logs.log().propose(group, numbered()))
+          .thenApply(applied -> checked(applied.answer()));
+    }
+
+    private Bytes numbered() {
+      synchronized (sender) {
+        return sender.wrap(number, command);
+      }
+    }
+
+    private Bytes checked(Bytes answer) {
+      if (answer.equals(NumberedCommands.FORGOTTEN)) {
+        takeNumber();
+        throw new ReplicatedLogException(
+            ReplicatedLogException.Reason.OUTCOME_UNKNOWN,
+            "%s no longer knows whether it has applied this command; try again".formatted(name));
+      }
+      return answer;
+    }
+
+    /** Ends the command. Call this when no attempt is under way. */
+    public void end() {
+      synchronized (sender) {
+        sender.end(number);
+      }
+    }
   }
 
   /** Runs a linearizable query on the machine. */
