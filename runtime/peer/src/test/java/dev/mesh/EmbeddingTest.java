@@ -10,6 +10,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.Restore;
+import dev.mesh.memory.Memory;
 import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.Stages;
@@ -18,7 +19,10 @@ import dev.mesh.task.TaskResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,17 +52,29 @@ class EmbeddingTest {
   @Test
   void continuesFromItsOwnBackup() throws IOException, InterruptedException {
     Path backup;
+    long lost;
     try (MeshOfOne app = MeshOfOne.start(folder.resolve("old"), "")) {
       Stages.await(app.mesh().tasks().enqueue(Task.of("later").id("kept")));
+      Stages.await(app.mesh().memory("config").put("kept", new byte[1]));
       backup =
           await()
               .atMost(Duration.ofMinutes(1))
               .ignoreException(ReplicatedLogException.class)
               .until(() -> app.mesh().backUp(folder.resolve("backups")), any -> true);
+      lost = Stages.await(app.mesh().memory("config").put("lost", new byte[1]));
     }
     Restore.into(folder.resolve("new"), "peer", backup);
     try (MeshOfOne app = MeshOfOne.start(folder.resolve("new"), "")) {
       assertEquals("later", Stages.await(app.mesh().tasks().get("kept")).kind());
+      Memory memory = app.mesh().memory("config");
+      long version = Stages.await(memory.put("new", new byte[1]));
+      assertTrue(version > lost, "a version repeats");
+      for (long since : List.of(lost, version + 1)) {
+        var watch = memory.watch("", Optional.of(since)).map(it -> it.kind() + " " + it.key());
+        assertEquals(
+            List.of("RESTART ", "PUT kept", "PUT new", "READY "),
+            Stages.await(watch.take(4).runWith(Sink.seq(), app.system())));
+      }
     }
   }
 

@@ -130,10 +130,15 @@ final class EventPages {
     JournalQuery query = selection.toQuery(after, pageBytes);
     return client
         .query(group, atLeast, query)
-        .thenApplyAsync(bytes -> read(SlicesPage.decode(bytes)), executor);
+        .thenApplyAsync(bytes -> read(SlicesPage.decode(bytes), group, after), executor);
   }
 
-  private Page read(SlicesPage page) {
+  private Page read(SlicesPage page, GroupId group, long after) {
+    if (page.restoredTo().isPresent()) {
+      throw new IllegalStateException(
+          "the offset %1$d:%2$d is newer than the backup from which the mesh was restored; reset the projection, or change that part of its offset to %1$d:%3$d to keep what it has made of the lost events"
+              .formatted(group.value(), after, page.restoredTo().get()));
+    }
     List<Event> events = new ArrayList<>();
     for (CommittedEvent event : page.events()) {
       add(event.number(), event.row(), events);

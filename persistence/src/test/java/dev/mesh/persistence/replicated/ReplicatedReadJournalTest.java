@@ -9,8 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.Slices;
 import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -334,5 +336,36 @@ class ReplicatedReadJournalTest {
     assertEquals(Set.copyOf(IDS), Set.copyOf(all(scala.currentPersistenceIds().asJava())));
     assertEquals(8, scala.sliceRanges(8).size());
     assertEquals(1023, scala.sliceRanges(8).last().end());
+  }
+
+  @Test
+  void anOffsetThatIsNewerThanARestoredBackupFailsWithTheRemedy() {
+    String id = IDS.get(0);
+    GroupId group = Slices.groupOf(id, 2);
+    ActorRef<Notebook.Command> notebook = kit.spawn(Notebook.create(id));
+    write(notebook, "in the backup");
+    result(groups.propose(group, new JournalCommand.RaiseNumbers(1_000).encode()));
+    write(notebook, "after the first restore");
+    result(groups.propose(group, new JournalCommand.RaiseNumbers(2_000).encode()));
+    write(notebook, "after the second restore");
+
+    assertEquals(List.of(1L, 2L, 3L), sequenceNumbersAfter(group, 0));
+    assertEquals(List.of(2L, 3L), sequenceNumbersAfter(group, 1));
+    assertEquals(List.of(3L), sequenceNumbersAfter(group, 1_001));
+    Map.of(2L, 1L, 1_002L, 1_001L)
+        .forEach(
+            (lost, kept) -> {
+              String message =
+                  assertThrows(CompletionException.class, () -> sequenceNumbersAfter(group, lost))
+                      .getMessage();
+              assertTrue(
+                  message.contains("to %d:%d to keep".formatted(group.value(), kept)), message);
+            });
+  }
+
+  private List<Long> sequenceNumbersAfter(GroupId group, long number) {
+    Offset offset = SliceOffset.START.with(group, number);
+    return all(
+        journal.currentEventsBySlices("Notebook", 0, 1023, offset).map(it -> it.sequenceNr()));
   }
 }

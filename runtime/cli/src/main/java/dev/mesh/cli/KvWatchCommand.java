@@ -10,13 +10,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code mesh kv watch}: prints current entries and then each change. Ends when no peer answers any
- * more.
+ * {@code mesh kv watch}: prints current entries and then their changes. Ends when no peer answers
+ * any more.
  */
 @Command(
     name = "watch",
     mixinStandardHelpOptions = true,
-    description = "Print the current entries, then each change, until interrupted.")
+    description =
+        "Print the current entries, then their changes, until interrupted. Quick changes of one key are merged.")
 final class KvWatchCommand implements Runnable {
   @Mixin private ClientOptions mesh;
   @Mixin private KvOptions memory;

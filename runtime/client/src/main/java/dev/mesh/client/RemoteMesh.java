@@ -215,8 +215,8 @@ public record RemoteMesh(MeshClient client) {
   }
 
   /**
-   * Passes the existing entries with this prefix to the listener, and then each change. The
-   * listener runs on the watch's own thread.
+   * Passes the existing entries with this prefix to the listener, and then their changes. Quick
+   * changes of one key are merged. The listener runs on the watch's own thread.
    */
   public Watch watch(String namespace, String prefix, Consumer<MemoryChange> listener) {
     return MemoryWatch.start(client, namespace, prefix, Optional.empty(), listener);

@@ -4,6 +4,8 @@ import dev.mesh.groups.calls.CommandBatch;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.persistence.machine.directory.FeatureGate;
+import dev.mesh.persistence.machine.journal.JournalCommand;
+import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.Store;
@@ -42,9 +44,9 @@ public final class Restore {
   private final long nowMillis = System.currentTimeMillis();
 
   /**
-   * The fencing tokens of tasks and locks continue above this value. The old mesh may have issued
-   * more tokens after the backup, so the value is the current time in microseconds. That is high
-   * enough, because no mesh issues a million tokens a second.
+   * Fencing tokens, the memory's revisions and the journal's commit numbers continue above this
+   * value. The old mesh may have issued more tokens after the backup, so the value is the current
+   * time in microseconds. That is high enough, because no mesh issues a million tokens a second.
    */
   private final long tokenFloor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
 
@@ -121,7 +123,7 @@ public final class Restore {
   }
 
   /**
-   * Copies the groups of the backup, and raises their fencing tokens.
+   * Copies the groups of the backup, and raises their numbers to {@link #tokenFloor}.
    *
    * @param tasks takes the ledgers in place of the store
    */
@@ -132,6 +134,13 @@ public final class Restore {
     raises.put(
         directory.groupNamed(LockService.GROUP).orElseThrow(),
         CommandBatch.join(List.of(new LockCommand.RaiseTokens(tokenFloor).toBytes())));
+    List<Bytes> ofSlices =
+        List.of(
+            new MemoryCommand.RaiseRevision(tokenFloor).encode(),
+            new JournalCommand.RaiseNumbers(tokenFloor).encode());
+    for (int group = 1; group <= directory.slicedGroups(); group++) {
+      raises.put(new GroupId(group), CommandBatch.join(ofSlices));
+    }
     if (tasks.isEmpty()) {
       LedgerEntry entry = new LedgerEntry(0);
       entry.raiseTokens(tokenFloor);

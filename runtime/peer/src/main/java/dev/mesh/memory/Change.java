@@ -20,8 +20,8 @@ public record Change(Kind kind, String key, Optional<Long> revision, Optional<Ke
     /** The key was removed because its time to live or its session has ended. */
     EXPIRE,
     /**
-     * The watch has missed changes and starts again: all existing entries follow, then {@link
-     * #READY}. Keys that are not listed no longer exist.
+     * The watch has missed changes, or the mesh was restored, and the watch starts again: all
+     * existing entries follow, then {@link #READY}. Keys that are not listed no longer exist.
      */
     RESTART,
     /** The watch has listed all existing entries; later changes follow. */

@@ -8,6 +8,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The events of a group in the order in which they were committed, for Pekko's {@code
@@ -93,9 +94,7 @@ final class CommitOrder {
   /** Gives the events of an append their commit numbers, and lists them under their tags. */
   void append(
       String persistenceId, long firstSeqNr, int count, List<EventTag> tags, GroupChanges changes) {
-    if (last == NOT_LOADED) {
-      last = decodeLast(store.get(JournalKeys.lastCommitted()));
-    }
+    load();
     Numbers numbers = new Numbers(last + 1, count, tags);
     last += count;
     changed = true;
@@ -104,6 +103,38 @@ final class CommitOrder {
     for (EventTag tag : tags) {
       changes.put(numbers.keyOf(tag), Run.encode(persistenceId, firstSeqNr + tag.position(), 1));
     }
+  }
+
+  private void load() {
+    if (last == NOT_LOADED) {
+      last = decodeLast(store.get(JournalKeys.lastCommitted()));
+    }
+  }
+
+  /** Skips the commit numbers up to {@code floor}, and records the gap for {@link #beforeGap}. */
+  void raise(long floor, GroupChanges changes) {
+    load();
+    if (floor > last) {
+      changes.put(JournalKeys.raisedTo(floor), new BinaryWriter(Long.BYTES).i64(last).done());
+      last = floor;
+      changed = true;
+    }
+  }
+
+  /**
+   * Returns the last commit number of a restored backup, if {@code number} is in the gap that
+   * follows. Such a number is of an event that the restore has lost.
+   */
+  static Optional<Long> beforeGap(GroupView view, long number) {
+    long[] before = {number};
+    view.scan(
+        JournalKeys.after(JournalKeys.raisedTo(number)),
+        JournalKeys.after(JournalKeys.raisedTo(Long.MAX_VALUE)),
+        (key, value) -> {
+          before[0] = decodeLast(value);
+          return false;
+        });
+    return Optional.of(before[0]).filter(last -> last < number);
   }
 
   /** Returns the tags of a run that is not deleted. */

@@ -238,6 +238,24 @@ public sealed interface JournalCommand {
   }
 
   /**
+   * Makes all later commit numbers higher than {@code floor}. This command is used after a restore,
+   * and belongs to no persistence id.
+   */
+  record RaiseNumbers(long floor) implements JournalCommand {
+    static final int KIND = 9;
+
+    @Override
+    public String persistenceId() {
+      return "";
+    }
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).i64(floor);
+    }
+  }
+
+  /**
    * Decodes a command.
    *
    * @throws MalformedException if bytes are missing or left over
@@ -284,6 +302,8 @@ public sealed interface JournalCommand {
           in.bytes());
     } else if (kind == DeleteSnapshots.KIND) {
       return new DeleteSnapshots(in.text(), in.i64(), keys(in));
+    } else if (kind == RaiseNumbers.KIND) {
+      return new RaiseNumbers(in.i64());
     }
     throw unknown("kind " + kind);
   }

@@ -18,6 +18,7 @@ import java.util.UUID;
  *   <li>{@code 6}, commit number of the run's last event: the same run
  *   <li>{@code 7}: the last commit number
  *   <li>{@code 8}, tag, commit number: the event with this tag, as a run of one event
+ *   <li>{@code 9}, commit number: a restore has raised the last commit number to this one
  * </ul>
  *
  * In keys of kinds 2 to 5 and 8, the persistence id or tag is prefixed with its length (2 bytes).
@@ -33,6 +34,7 @@ final class JournalKeys {
   private static final byte COMMITTED = 6;
   private static final byte LAST_COMMITTED = 7;
   private static final byte TAGGED = 8;
+  private static final byte RAISED = 9;
 
   /** The longest persistence id or tag. */
   static final int MAX_NAME_BYTES = 0xFFFF;
@@ -80,6 +82,11 @@ final class JournalKeys {
   /** Returns the commit number in a key from {@link #committed} or {@link #tagged}. */
   static long lastNumberOf(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
+  }
+
+  /** Returns the key of the row with the last commit number before it was raised to this one. */
+  static byte[] raisedTo(long number) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(RAISED).putLong(number).array();
   }
 
   static byte[] lastCommitted() {

@@ -89,6 +89,10 @@ public final class JournalMachine implements MachinePart {
     if (command instanceof JournalCommand.Append it && it.events().isEmpty()) {
       return DAMAGED;
     }
+    if (command instanceof JournalCommand.RaiseNumbers it) {
+      order.raise(it.floor(), changes);
+      return new JournalAnswer(Status.DONE, 0, 0, 0);
+    }
     if (command instanceof JournalCommand.ReplaceState it) {
       ActorState state = actors.get(StateNames.stored(it.persistenceId()));
       return state.answer(replaceState(it, state, changes));

@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.persistence.typed.PersistenceId;
 
 /**
@@ -215,8 +216,11 @@ public sealed interface JournalQuery {
    * @param through a commit number; all matching events up to this number are in this page or an
    *     earlier page
    * @param last the number of the last event that the group has committed
+   * @param restoredTo the last commit number of a restored backup, if the query began after an
+   *     event that this backup lacks. The page is then empty
    */
-  record SlicesPage(long through, long last, List<CommittedEvent> events) {
+  record SlicesPage(
+      long through, long last, List<CommittedEvent> events, Optional<Long> restoredTo) {
     Bytes encode() {
       int size = 64;
       for (CommittedEvent event : events) {
@@ -226,7 +230,7 @@ public sealed interface JournalQuery {
       for (CommittedEvent event : events) {
         out.i64(event.number()).text(event.persistenceId()).i64(event.seqNr()).bytes(event.row());
       }
-      return out.done();
+      return out.optional(restoredTo, (number, to) -> to.i64(number)).done();
     }
 
     public static SlicesPage decode(Bytes page) {
@@ -238,7 +242,7 @@ public sealed interface JournalQuery {
       for (int i = 0; i < count; i++) {
         events.add(new CommittedEvent(in.i64(), in.text(), in.i64(), in.bytes()));
       }
-      return new SlicesPage(through, last, events);
+      return new SlicesPage(through, last, events, in.optional(BinaryReader::i64));
     }
   }
 

@@ -7,6 +7,7 @@ import dev.mesh.persistence.machine.journal.JournalQuery.SlicesPage;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 
@@ -45,6 +46,10 @@ final class SlicesScan {
    */
   SlicesPage page(LongFunction<byte[]> keyOfRun) {
     long last = CommitOrder.lastIn(view);
+    Optional<Long> restoredTo = CommitOrder.beforeGap(view, after);
+    if (restoredTo.isPresent()) {
+      return new SlicesPage(after, last, List.of(), restoredTo);
+    }
     boolean[] ended = {true};
     view.scan(
         keyOfRun.apply(after + 1),
@@ -53,7 +58,8 @@ final class SlicesScan {
           ended[0] = runs++ < MAX_RUNS && addRun(Run.decode(key, value));
           return ended[0];
         });
-    return new SlicesPage(ended[0] ? Math.max(last, through) : through, last, events);
+    return new SlicesPage(
+        ended[0] ? Math.max(last, through) : through, last, events, Optional.empty());
   }
 
   /** Adds a run if it matches. Returns false if the page is full. */

@@ -213,6 +213,24 @@ public sealed interface MemoryCommand {
     }
   }
 
+  /**
+   * Makes all later revisions higher than {@code floor}, and drops the stored changes. This command
+   * is used after a restore: no version repeats, and each resumed watch starts again.
+   */
+  record RaiseRevision(long floor) implements MemoryCommand {
+    static final int KIND = 8;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).i64(floor);
+    }
+
+    @Override
+    public int size() {
+      return 16;
+    }
+  }
+
   /** An entry whose lifetime may be over. */
   record Due(String namespace, String key) {
     static void writeAll(List<Due> all, BinaryWriter out) {
@@ -250,6 +268,7 @@ public sealed interface MemoryCommand {
       case Transact.KIND -> Transact.readFrom(in);
       case DropOrphans.KIND -> new DropOrphans(in.texts(), Due.readAll(in));
       case ExpireOutlived.KIND -> new ExpireOutlived(in.list(StampedEntry::readFrom));
+      case RaiseRevision.KIND -> new RaiseRevision(in.i64());
       default -> throw unknown("kind " + kind);
     };
   }

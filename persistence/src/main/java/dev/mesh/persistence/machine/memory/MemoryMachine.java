@@ -82,6 +82,8 @@ public final class MemoryMachine implements MachinePart {
       return add(it, changes);
     } else if (command instanceof Transact it) {
       return transact(it, changes);
+    } else if (command instanceof MemoryCommand.RaiseRevision it) {
+      return raiseRevision(it.floor(), changes);
     }
     throw new IllegalStateException("no rule for " + command);
   }
@@ -203,6 +205,17 @@ public final class MemoryMachine implements MachinePart {
       return new MemoryAnswer(Status.NOT_FOUND, 0);
     }
     replace(new Row(Kind.DELETE, delete.namespace(), delete.key()), old, null, changes);
+    return new MemoryAnswer(Status.DONE, totals.revision());
+  }
+
+  /** Leaps over more revisions than are kept, so that no watch can resume from an earlier one. */
+  private MemoryAnswer raiseRevision(long floor, GroupChanges changes) {
+    MemoryTotals old = totals();
+    totals =
+        new MemoryTotals(
+            Math.max(floor, old.revision() + CHANGES_KEPT + 1), old.keys(), old.bytes());
+    changed = true;
+    changes.deleteRange(MemoryKeys.change(0), MemoryKeys.changesEnd());
     return new MemoryAnswer(Status.DONE, totals.revision());
   }
 

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /** A machine with a journal in it, and short forms of its calls for tests. */
@@ -79,7 +80,8 @@ public final class MachineProbe {
   /** Returns the events of all actors that are not deleted, read in the order of commits. */
   Map<String, List<Bytes>> inCommitOrder(int pageBytes) {
     Map<String, List<Bytes>> byId = new HashMap<>();
-    JournalQuery.SlicesPage page = new JournalQuery.SlicesPage(0, Long.MAX_VALUE, List.of());
+    JournalQuery.SlicesPage page =
+        new JournalQuery.SlicesPage(0, Long.MAX_VALUE, List.of(), Optional.empty());
     while (page.through() < page.last()) {
       JournalQuery next = new JournalQuery.Slices("", 0, 1023, page.through(), pageBytes);
       page = JournalQuery.SlicesPage.decode(ask(next));

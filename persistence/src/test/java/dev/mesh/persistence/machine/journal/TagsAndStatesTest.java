@@ -46,7 +46,7 @@ class TagsAndStatesTest {
   /** Reads the sequence numbers under a tag, in pages of one event. */
   private List<Long> tagged(String tag) {
     List<Long> found = new ArrayList<>();
-    SlicesPage page = new SlicesPage(0, Long.MAX_VALUE, List.of());
+    SlicesPage page = new SlicesPage(0, Long.MAX_VALUE, List.of(), Optional.empty());
     while (page.through() < page.last()) {
       page = SlicesPage.decode(probe.ask(new JournalQuery.Tagged(tag, page.through(), 1)));
       page.events().forEach(event -> found.add(event.seqNr()));

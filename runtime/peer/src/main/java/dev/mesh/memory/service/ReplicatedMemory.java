@@ -227,10 +227,17 @@ final class ReplicatedMemory implements Memory {
         new Watch(
                 service,
                 query -> ask(query, Consistency.STALE),
+                this::latestTotals,
                 service.idleWatches(group),
                 namespace,
                 prefix)
             .source(since));
+  }
+
+  private CompletionStage<Bytes> latestTotals() {
+    ReplicatedLog log = service.log();
+    return log.readIndex(group)
+        .thenCompose(index -> log.query(group, index, new MemoryQuery.Totals().encode()));
   }
 
   private CompletionStage<MemoryAnswer> propose(Bytes command) {

@@ -9,6 +9,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.machine.memory.MemoryChange;
 import dev.mesh.persistence.machine.memory.MemoryQuery;
+import dev.mesh.persistence.machine.memory.MemoryTotals;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -28,22 +30,26 @@ import org.apache.pekko.stream.javadsl.Source;
 final class Watch {
   private final MemoryService service;
   private final Function<MemoryQuery, CompletionStage<Bytes>> replica;
+  private final Supplier<CompletionStage<Bytes>> latestTotals;
   private final IdleWatches idle;
   private final String namespace;
   private final String prefix;
 
   /**
    * @param replica answers queries without a majority; it holds only committed changes
+   * @param latestTotals reads the {@link MemoryTotals} with a majority
    */
   Watch(
       MemoryService service,
       Function<MemoryQuery, CompletionStage<Bytes>> replica,
+      Supplier<CompletionStage<Bytes>> latestTotals,
       IdleWatches idle,
       String namespace,
       String prefix) {
     this.idle = idle;
     this.service = service;
     this.replica = replica;
+    this.latestTotals = latestTotals;
     this.namespace = namespace;
     this.prefix = prefix;
   }
@@ -58,6 +64,9 @@ final class Watch {
    */
   private record Listing(String after, Optional<Long> from) implements Position {}
 
+  /** The watch checks that the group has reached the revision that its caller gave. */
+  private record Resuming(long since) implements Position {}
+
   /**
    * The watch follows the changes after a revision.
    *
@@ -69,17 +78,20 @@ final class Watch {
   private record Step(Position next, List<Change> changes) {}
 
   Source<Change, NotUsed> source(Optional<Long> since) {
-    Position start =
-        since
-            .<Position>map(revision -> new Following(revision, false))
-            .orElse(new Listing("", Optional.empty()));
+    Position start = since.<Position>map(Resuming::new).orElse(new Listing("", Optional.empty()));
     return Watches.follow(new Step(start, List.of()), (last, isOver) -> step(last.next(), isOver))
         .mapConcat(Step::changes);
   }
 
   private CompletionStage<Step> step(Position position, BooleanSupplier isOver) {
-    CompletionStage<Step> step =
-        position instanceof Listing listing ? list(listing) : follow((Following) position, isOver);
+    CompletionStage<Step> step;
+    if (position instanceof Listing listing) {
+      step = list(listing);
+    } else if (position instanceof Resuming resuming) {
+      step = resume(resuming.since());
+    } else {
+      step = follow((Following) position, isOver);
+    }
     return step.exceptionallyCompose(failure -> waitForReplica(position, failure));
   }
 
@@ -89,6 +101,31 @@ final class Watch {
     return cause instanceof ReplicatedLogException
         ? stay(position)
         : CompletableFuture.failedStage(cause);
+  }
+
+  /**
+   * Starts again if the group has never reached a revision: that revision is of another mesh, or of
+   * a state that was lost. Only a majority can tell this from a replica that lags behind.
+   */
+  private CompletionStage<Step> resume(long since) {
+    Step resumed = new Step(new Following(since, false), List.of());
+    return replica
+        .apply(new MemoryQuery.Totals())
+        .thenCompose(
+            near ->
+                hasReached(near, since)
+                    ? CompletableFuture.completedStage(near)
+                    : latestTotals.get())
+        .thenApply(totals -> hasReached(totals, since) ? resumed : restart());
+  }
+
+  private static boolean hasReached(Bytes totals, long revision) {
+    return MemoryTotals.decode(totals).revision() >= revision;
+  }
+
+  private static Step restart() {
+    Change restart = new Change(Kind.RESTART, "", Optional.empty(), Optional.empty());
+    return new Step(new Listing("", Optional.empty()), List.of(restart));
   }
 
   private CompletionStage<Step> list(Listing listing) {
@@ -141,8 +178,7 @@ final class Watch {
 
   private static Step followed(MemoryQuery.ChangesPage page) {
     if (page.behind()) {
-      Change restart = new Change(Kind.RESTART, "", Optional.empty(), Optional.empty());
-      return new Step(new Listing("", Optional.empty()), List.of(restart));
+      return restart();
     }
     return new Step(
         new Following(page.upTo(), !page.more()),
