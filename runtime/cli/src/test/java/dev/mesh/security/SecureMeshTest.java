@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.cli.security.KeyFolder;
 import dev.mesh.client.ClientException;
@@ -22,6 +24,7 @@ import dev.mesh.node.NodeException;
 import dev.mesh.node.TestNode;
 import dev.mesh.task.Task;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
@@ -34,6 +37,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -285,6 +290,63 @@ class SecureMeshTest {
         1,
         firstByte(KeyFile.read(folder.resolve("peer.pem")), LINK_PORT),
         "a peer gets heartbeats");
+  }
+
+  @Test
+  void aRevokedKeyIsShutOutOfAllPortsAndOpenConnections() throws Exception {
+    command(0, "keys issue stolen --dir", folder.toString());
+    Path file = folder.resolve("stolen.pem");
+    KeyFile stolen = KeyFile.read(file);
+    Iterator<String> events =
+        HttpClient.newBuilder()
+            .sslContext(stolen.newContext())
+            .build()
+            .send(
+                HttpRequest.newBuilder(
+                        URI.create(first.node().url() + "/v1/memory/spied?watch=true"))
+                    .build(),
+                HttpResponse.BodyHandlers.ofLines())
+            .body()
+            .iterator();
+    assertHas("ready", events.next());
+    command(0, "keys renew stolen --dir", folder.toString());
+
+    assertHas("is revoked", second.run(0, "keys revoke", file.toString(), asPeer));
+    await()
+        .pollInterval(Duration.ofMillis(300))
+        .atMost(TIMEOUT)
+        .until(() -> firstByte(stolen, LINK_PORT) == -1);
+    assertEquals(-1, firstByte(stolen, REMOTING_PORT));
+    assertEquals(-1, firstByte(stolen, first.node().httpAddress().getPort()));
+    first.mesh().memory("spied").put("secret", new byte[1]);
+    assertThrows(
+        UncheckedIOException.class,
+        () -> events.forEachRemaining(line -> assertFalse(line.contains("secret"), line)));
+
+    // The keys of another file know only what the data folder says, as after a restart.
+    Path copy = Files.copy(folder.resolve("peer.pem"), folder.resolve("restarted.pem"));
+    Config restarted =
+        ConfigFactory.parseMap(
+            Map.of(
+                PeerKeys.SETTING,
+                copy.toString(),
+                "mesh.data-dir",
+                folder.resolve("peer").toString()));
+    Set<String> expected = Set.of(RevokedKeys.idOf(stolen.certificate()));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> PeerKeys.of(restarted).orElseThrow().revoked().all(), expected::equals);
+  }
+
+  @Test
+  void neitherThePeersOwnKeyNorTheCaCanBeRevoked() {
+    assertHas(
+        "itself uses", first.run(1, "keys revoke", folder.resolve("peer.pem").toString(), asPeer));
+    assertHas(
+        "belongs to the CA",
+        first.run(2, "keys revoke", folder.resolve("ca.pem").toString(), asPeer));
+    assertRefused(
+        "needs the role admin", () -> newClient("revoker", "work").delete("/v1/keys/peer"));
   }
 
   /** Returns -1 if the other end closes the connection. */

@@ -125,6 +125,7 @@ final class CommandOutput {
     print("keys init", "", keys);
     print("keys issue", "b", keys);
     print("keys renew", "b", keys);
+    exits("keys revoke", "the mesh has no keys", folder.resolve("keys/b.pem") + peer);
     print("keys trust", "a client", "--data=" + folder.resolve("trusted"));
     // Below a file, the folder cannot be written, so one check fails on every machine.
     Path unusable = Files.createFile(folder.resolve("file")).resolve("data");

@@ -328,6 +328,7 @@ final class Routes {
     peer.call("POST /v1/tokens").json("{'name':'n','role':'read'}").expect(201);
     peer.ok("GET /v1/tokens");
     peer.ok("DELETE /v1/tokens/{name=n}");
+    peer.call("DELETE /v1/keys/{name=n}").expect(409);
 
     samples.call("POST /v1/backups").expect(201);
     JsonNode manifest = peer.call("POST /v1/backups").expect(201);

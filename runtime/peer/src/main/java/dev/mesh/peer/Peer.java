@@ -10,6 +10,7 @@ import dev.mesh.memory.service.MemoryService;
 import dev.mesh.pbft.PbftService;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.operations.OperatorServices;
+import dev.mesh.peer.operations.RevocationWatch;
 import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.MeshSettings;
@@ -129,6 +130,7 @@ public final class Peer implements Extension {
                 logs::log, locks, state::groupsLed, MeshClock.get(system))),
         "expiry",
         Props.empty());
+    RevocationWatch.start(system, memory, store.folder(), lifecycle.ready());
   }
 
   private ServiceGroup serviceGroup(ActorSystem<?> system, String name) {

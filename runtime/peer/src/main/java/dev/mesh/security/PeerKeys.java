@@ -28,6 +28,7 @@ import javax.net.ssl.SSLEngine;
 public final class PeerKeys {
   public static final String SETTING = "mesh.security.keys";
 
+  private static final String DATA_FOLDER = "mesh.data-dir";
   private static final Duration WARN_BEFORE = Duration.ofDays(14);
 
   /**
@@ -37,6 +38,7 @@ public final class PeerKeys {
   private static final Map<Path, PeerKeys> IN_USE = new ConcurrentHashMap<>();
 
   private final Path file;
+  private final RevokedKeys revoked = new RevokedKeys();
   private Optional<FileTime> modified;
   private KeyFile loaded; // null until the constructor has read the file
   private SSLContext context;
@@ -57,9 +59,14 @@ public final class PeerKeys {
    */
   public static Optional<PeerKeys> of(Config config) {
     try {
-      return Optional.of(config.getString(SETTING))
-          .filter(name -> !name.isEmpty())
-          .map(name -> IN_USE.computeIfAbsent(Path.of(name), PeerKeys::new));
+      Optional<PeerKeys> keys =
+          Optional.of(config.getString(SETTING))
+              .filter(name -> !name.isEmpty())
+              .map(name -> IN_USE.computeIfAbsent(Path.of(name), PeerKeys::new));
+      if (keys.isPresent() && !config.getString(DATA_FOLDER).isBlank()) {
+        keys.get().revoked.load(Path.of(config.getString(DATA_FOLDER)));
+      }
+      return keys;
     } catch (KeyFileException e) {
       throw new ConfigException.Generic(e.getMessage(), e);
     }
@@ -86,7 +93,23 @@ public final class PeerKeys {
     SSLEngine engine = context.createSSLEngine();
     engine.setUseClientMode(isClient);
     engine.setEnabledProtocols(new String[] {"TLSv1.3"});
-    return engine;
+    return new RevocableEngine(engine, revoked);
+  }
+
+  /** Returns the keys that all engines of this object refuse. */
+  public RevokedKeys revoked() {
+    return revoked;
+  }
+
+  /** Returns the name of the key in use. */
+  public synchronized String name() {
+    loadIfChanged();
+    return RevokedKeys.nameOf(loaded.certificate());
+  }
+
+  /** Returns the id under which {@link RevokedKeys} lists a key of this peer's CA. */
+  public synchronized String idOf(String name) {
+    return RevokedKeys.idOf(name, loaded.certificate());
   }
 
   /** Warns if the file is unusable, or if the certificate expires within 14 days. */

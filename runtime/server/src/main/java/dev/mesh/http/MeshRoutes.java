@@ -53,6 +53,7 @@ final class MeshRoutes implements AutoCloseable {
                 new ConsensusRoutes(mesh).routes(),
                 new UpgradeRoutes(mesh).routes(),
                 new TokenRoutes(tokens).routes(),
+                new KeyRoutes(mesh, settings.keys()).routes(),
                 new BackupRoutes(mesh).routes(),
                 new PageRoutes().routes(),
                 new OpenApiRoutes(threads).routes(),

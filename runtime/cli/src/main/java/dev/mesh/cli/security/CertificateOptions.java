@@ -31,6 +31,13 @@ final class CertificateOptions {
       description = "How many days the certificate is valid (${DEFAULT-VALUE}).")
   private int days;
 
+  @Option(names = "--json", description = "Print a JSON object.")
+  private boolean json;
+
+  boolean json() {
+    return json;
+  }
+
   KeyFolder folder() {
     return new KeyFolder(dir);
   }

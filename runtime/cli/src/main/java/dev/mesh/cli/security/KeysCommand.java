@@ -1,13 +1,17 @@
 package dev.mesh.cli.security;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.KeyFile;
+import dev.mesh.client.Urls;
 import dev.mesh.pbft.link.SigningKey;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.store.StoreException;
+import dev.mesh.security.RevokedKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -18,7 +22,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /** {@code mesh keys}: makes the certificates with which peers prove who they are. */
@@ -29,7 +32,7 @@ import picocli.CommandLine.Spec;
 public final class KeysCommand {
   @Spec private CommandSpec spec;
 
-  @Option(names = "--json", scope = ScopeType.INHERIT, description = "Print a JSON object.")
+  @Option(names = "--json", description = "Print a JSON object.")
   private boolean json;
 
   @Command(
@@ -43,6 +46,7 @@ public final class KeysCommand {
     folder.init();
     Path first = folder.issue(KeyFolder.FIRST, hosts, lifetime);
     print(
+        options.json(),
         describe(first)
             .put("authority", folder.authority().toString())
             .put("authorityKey", folder.authorityKey().toString()),
@@ -63,6 +67,7 @@ public final class KeysCommand {
       throws GeneralSecurityException, IOException {
     Path file = options.folder().issue(name, options.hosts(), options.lifetime());
     print(
+        options.json(),
         describe(file),
         "Copy %s to its machine, and start the peer there with: mesh up --secure=%s"
             .formatted(file, file.getFileName()));
@@ -80,9 +85,31 @@ public final class KeysCommand {
     Path file = options.folder().renew(name, options.hosts(), options.lifetime());
     ObjectNode renewed = describe(file);
     print(
+        options.json(),
         renewed,
         "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
             .formatted(file, renewed.path("expires").asText()));
+  }
+
+  @Command(
+      name = "revoke",
+      mixinStandardHelpOptions = true,
+      description = "Shut out a stolen key file and all its renewals at all peers, for good.")
+  void revoke(
+      @Parameters(
+              paramLabel = "FILE",
+              description = "Your copy of the key file, such as mesh-keys/node-2.pem.")
+          Path file,
+      @Mixin ClientOptions mesh) {
+    KeyFile stolen = KeyFile.read(file);
+    if (stolen.chain().size() == 1) {
+      throw CliException.wrongUsage(
+          "'%s' belongs to the CA, which cannot be revoked; name a peer's key file, or make a new CA"
+              .formatted(file));
+    }
+    String name = RevokedKeys.nameOf(stolen.certificate());
+    JsonNode answer = mesh.client().delete("/v1/keys/" + Urls.encode(name));
+    print(mesh.json(), answer, answer.path("message").asText());
   }
 
   @Command(
@@ -103,11 +130,12 @@ public final class KeysCommand {
               required = true,
               paramLabel = "DIR",
               description = "The peer's data folder.")
-          Path data) {
+          Path data,
+      @Option(names = "--json", description = "Print a JSON object.") boolean asJson) {
     try {
       String line = TrustList.line(name, address, SigningKey.in(data).publicKey());
       TrustList.Participant.parse(line);
-      print(Console.MAPPER.createObjectNode().put("line", line), line);
+      print(asJson, Console.MAPPER.createObjectNode().put("line", line), line);
     } catch (IllegalArgumentException e) {
       throw CliException.wrongUsage(
           "'%s %s' is not a name and an address; write them like: a 10.0.0.5:7700"
@@ -124,7 +152,7 @@ public final class KeysCommand {
         .put("expires", KeyFile.read(keyFile).expires().toString());
   }
 
-  private void print(ObjectNode object, String text) {
-    Console.of(spec).print(json, object, text);
+  private void print(boolean asJson, JsonNode object, String text) {
+    Console.of(spec).print(json || asJson, object, text);
   }
 }
