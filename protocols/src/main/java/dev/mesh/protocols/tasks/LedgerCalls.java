@@ -1,7 +1,9 @@
 package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.tasks.Answer.Reason;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -33,6 +35,8 @@ public final class LedgerCalls {
 
   /** The interval for repeating a call while it waits for an accepted task to end, in ms. */
   private static final long ASK_AGAIN_AFTER_MILLIS = 30_000;
+
+  private static final int MAX_EMPTY_CLAIMS = 1_024;
 
   /** A call that has no final answer yet. */
   private static final class Open {
@@ -69,6 +73,12 @@ public final class LedgerCalls {
 
   /** The calls that are not sent yet, sorted by number, which is the order of submission. */
   private final NavigableMap<Long, Call> queued = new TreeMap<>();
+
+  /**
+   * The workers of the latest claims that were repeated and then answered without tasks, by the
+   * number of the call. A copy of such a claim may still get tasks, which nobody would run.
+   */
+  private final NavigableMap<Long, WorkerId> emptyClaims = new TreeMap<>();
 
   private final RefusedCalls refused = new RefusedCalls();
   private final List<Call> toRepeat = new ArrayList<>();
@@ -145,7 +155,9 @@ public final class LedgerCalls {
    */
   public boolean answered(Answer answer, long now) {
     Open open = sent.get(answer.call());
-    if (open == null) {
+    if (answer instanceof Answer.Claimed claimed && settleCopy(claimed, open)) {
+      return false;
+    } else if (open == null) {
       return false; // already answered, or the caller has given up
     } else if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
       forget(answer.call());
@@ -164,6 +176,36 @@ public final class LedgerCalls {
     }
     forget(answer.call());
     return true;
+  }
+
+  /**
+   * Gives back the tasks that a copy of a claim has got after the caller was told of none. The
+   * withdrawal takes the number of the claim. Returns whether the answer is for no caller.
+   *
+   * @param open the open call with the answer's number, or null
+   */
+  private boolean settleCopy(Answer.Claimed answer, Open open) {
+    long number = answer.call();
+    if (emptyClaims.containsKey(number) && !answer.tasks().isEmpty()) {
+      forget(number);
+      List<String> ids = answer.tasks().stream().map(AwardedTask::id).toList();
+      add(new Call.Withdraw(number, emptyClaims.get(number), ids));
+      return true;
+    } else if (open != null
+        && open.call instanceof Call.Withdraw it
+        && it.worker().incarnation() == number) {
+      forget(number);
+      return true;
+    } else if (open != null
+        && open.call instanceof Call.Claim it
+        && it.repeated()
+        && answer.tasks().isEmpty()) {
+      emptyClaims.put(number, it.worker());
+      if (emptyClaims.size() > MAX_EMPTY_CLAIMS) {
+        emptyClaims.pollFirstEntry();
+      }
+    }
+    return false;
   }
 
   /**

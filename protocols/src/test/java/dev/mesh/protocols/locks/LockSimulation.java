@@ -257,7 +257,6 @@ final class LockSimulation {
           () -> receive(LockAnswer.fromBytes(answer), receiver));
     }
     checkBelievers();
-    checkRefused();
   }
 
   private void checkRefused() {
@@ -286,6 +285,7 @@ final class LockSimulation {
     leader.expiry.overdue(events.now()).forEach(command -> propose(command, answer -> {}));
     events.after(SessionExpiry.INTERVAL_MILLIS, this::tick);
     checkBelievers();
+    checkRefused();
   }
 
   private void apply(Replica replica) {

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -144,5 +146,41 @@ class LedgerCallsTest {
     assertEquals(List.of(1L), take(5_000));
     calls.giveUp(1);
     assertTrue(calls.isIdle());
+  }
+
+  @Test
+  void givesBackWhatACopyOfAClaimGetsAfterAnEmptyAnswer() {
+    WorkerId worker = repeatedClaim();
+    assertTrue(calls.answered(new Answer.Claimed(1, List.of()), 0));
+
+    assertFalse(calls.answered(claimed(), 0));
+    assertEquals(List.of(new Call.Withdraw(1, worker, List.of("a"))), calls.take(0));
+    assertFalse(calls.answered(new Answer.Claimed(1, List.of()), 0));
+    assertTrue(calls.isIdle());
+  }
+
+  @Test
+  void keepsTheTasksOfAClaimThatIsAnsweredTwice() {
+    repeatedClaim();
+    assertTrue(calls.answered(claimed(), 0));
+
+    assertFalse(calls.answered(claimed(), 0));
+    assertTrue(calls.isIdle());
+  }
+
+  private WorkerId repeatedClaim() {
+    WorkerId worker = new WorkerId(new PeerId("program"), 1, Optional.of("session"));
+    Call.Wanted wanted = new Call.Wanted(Set.of("a"), Set.of(), Optional.empty(), 1);
+    calls.add(new Call.Claim(1, worker, wanted, 0, false, false));
+    take(0);
+    calls.leaderChanged(0);
+    take(0);
+    return worker;
+  }
+
+  private static Answer claimed() {
+    TaskContent content = ((Call.Submit) submit(2, "a")).content();
+    return new Answer.Claimed(
+        1, List.of(new Orders.AwardedTask("a", 7, 1, 0, content, List.of(), false)));
   }
 }
