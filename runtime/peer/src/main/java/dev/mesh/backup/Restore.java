@@ -3,6 +3,7 @@ package dev.mesh.backup;
 import dev.mesh.groups.calls.CommandBatch;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.machine.journal.JournalCommand;
 import dev.mesh.persistence.machine.memory.MemoryCommand;
@@ -86,7 +87,7 @@ public final class Restore {
     if (objection.isPresent()) {
       throw new IOException("%s cannot be restored: %s".formatted(backup, objection.get()));
     }
-    BackupFolder.deleteUnfinished(Files.createDirectories(dataFolder));
+    BackupFolder.deleteUnfinished(PrivateFiles.createFolder(dataFolder));
     Path draft = Files.createTempDirectory(dataFolder, BackupFolder.UNFINISHED);
     try {
       PeerId founder = new Restore(backup, manifest, draft, migrator).write(peerName, ledgers);
