@@ -87,7 +87,11 @@ class SurfaceTest {
   @Order(1) // it lists all decisions and locks, so the other tests must not have added any
   void keepsRoutesAndTheirJson() throws IOException {
     Set<String> lines = new Routes(peer.node().url(), samples, contract).use();
-    assertEquals(Set.of(), contract.unusedOperations(), "Routes needs a request for each of these");
+    // revokeKey succeeds only in a secure mesh; SecureMeshTest has that request.
+    assertEquals(
+        Set.of("revokeKey"),
+        contract.unusedOperations(),
+        "Routes needs a request for each of these");
     SurfaceList.named("routes").verify(lines);
   }
 

@@ -20,10 +20,12 @@ final class RevocableEngine extends SSLEngine {
   private final SSLEngine engine;
   private final RevokedKeys revoked;
 
-  /** The list and the session of the last check that has passed; null before the first. */
+  /** The list of the last check that has passed; null before the first. */
   private Set<String> checkedList;
 
-  private SSLSession checkedSession;
+  /** Whether data has arrived. Until then, the other end's certificate may still come. */
+  private boolean hasData;
+
   private boolean isRefused;
 
   RevocableEngine(SSLEngine engine, RevokedKeys revoked) {
@@ -44,17 +46,22 @@ final class RevocableEngine extends SSLEngine {
   public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] targets, int offset, int length)
       throws SSLException {
     check();
-    return engine.unwrap(source, targets, offset, length);
+    SSLEngineResult result = engine.unwrap(source, targets, offset, length);
+    if (!hasData && result.bytesProduced() > 0) {
+      check();
+      hasData = true;
+    }
+    return result;
   }
 
   @SuppressWarnings("ReferenceEquality") // each change makes a new list
   private void check() throws SSLException {
     Set<String> list = revoked.all();
-    if (list.isEmpty() || (list == checkedList && engine.getSession() == checkedSession)) {
+    if (list.isEmpty() || (hasData && list == checkedList)) {
       return;
     }
-    SSLSession session = engine.getSession();
-    Optional<String> refused = otherEnd(session).map(RevokedKeys::idOf).filter(list::contains);
+    Optional<String> refused =
+        otherEnd(engine.getSession()).map(RevokedKeys::idOf).filter(list::contains);
     if (refused.isPresent()) {
       isRefused = true;
       engine.closeOutbound();
@@ -63,7 +70,6 @@ final class RevocableEngine extends SSLEngine {
               .formatted(refused.get()));
     }
     checkedList = list;
-    checkedSession = session;
   }
 
   /**
