@@ -92,6 +92,7 @@ class SurfaceTest {
         Set.of("revokeKey"),
         contract.unusedOperations(),
         "Routes needs a request for each of these");
+    lines.add("DELETE /v1/keys/{name}");
     SurfaceList.named("routes").verify(lines);
   }
 
