@@ -263,7 +263,6 @@ final class Checkpoints {
     for (Request request : state.pool.all()) {
       service
           .lastReply(request.lane())
-          .filter(reply -> reply.number() >= request.number())
           .ifPresent(reply -> state.pool.onExecuted(reply.lane(), reply.number()));
     }
   }

@@ -87,7 +87,7 @@ final class NormalCase {
       return;
     }
     Slot slot = state.slot(signed.vote().sequence());
-    Optional<SignedVote> known = slot.add(signed);
+    Optional<SignedVote> known = slot.add(signed, state.view);
     if (known.isPresent()) {
       state.compare(known.get(), signed);
     } else {

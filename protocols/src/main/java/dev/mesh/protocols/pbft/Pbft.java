@@ -6,6 +6,7 @@ import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.CertifiedBatch;
 import dev.mesh.protocols.pbft.message.Chunk;
+import dev.mesh.protocols.pbft.message.Equivocation;
 import dev.mesh.protocols.pbft.message.Fetch;
 import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.protocols.pbft.message.NewView;
@@ -35,12 +36,12 @@ import java.util.OptionalLong;
  *
  * <ul>
  *   <li>Signatures and certificates: {@link Verifier}, which the host calls first.
- *   <li>Pre-prepare, prepare and commit: {@link NormalCase}. Batches and fairness: {@link
- *       RequestPool}.
+ *   <li>Pre-prepare, prepare and commit: {@link NormalCase}. Batches, fairness and the timers of
+ *       requests: {@link RequestPool}.
  *   <li>Executing each request only once: {@link ClientTable}.
  *   <li>Checkpoints and watermarks: {@link Checkpoints}, with {@link StateTransfer}.
- *   <li>Timers and the change of the primary: {@link ViewChanges}. The batches that a new view must
- *       keep: {@link NewView#carriedOver}.
+ *   <li>Time-outs and the change of the primary: {@link ViewChanges}. The batches that a new view
+ *       must keep: {@link NewView#carriedOver}.
  *   <li>Votes are on disk before they are sent: {@link DurableOutbox}. Recovery from a lost disk:
  *       {@link Amnesia}.
  *   <li>Lost messages, and replicas that lag: {@link Retransmission}.
@@ -156,6 +157,8 @@ public final class Pbft {
     } else if (message instanceof Chunk it) {
       checkpoints.onChunk(from, it);
       collector.onChunk(it);
+    } else if (message instanceof Equivocation it) {
+      state.compare(it.first(), it.second());
     }
   }
 

@@ -11,11 +11,11 @@ import dev.mesh.protocols.pbft.message.RequestBatch;
 import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.Vote;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** The variables that the parts of a replica share. */
@@ -46,7 +46,8 @@ final class PbftState {
   /** False while this replica recovers from the loss of its disk. */
   boolean mayVote = true;
 
-  private final Set<PeerId> accused = new HashSet<>();
+  /** The first proof against each replica that has equivocated. */
+  private final Map<PeerId, Equivocation> proofs = new HashMap<>();
 
   PbftState(ReplicaSet group, Limits limits, Signatures keys) {
     this.group = group;
@@ -104,12 +105,18 @@ final class PbftState {
    * each other.
    */
   void compare(SignedVote first, SignedVote second) {
-    if (first.vote().contradicts(second.vote()) && accused.add(first.signer())) {
-      outbox.add(new PbftEffect.Accuse(new Equivocation(group.groupId(), first, second)));
+    if (first.vote().contradicts(second.vote()) && !isProvenFaulty(first.signer())) {
+      Equivocation proof = new Equivocation(group.groupId(), first, second);
+      proofs.put(proof.accused(), proof);
+      outbox.add(new PbftEffect.Accuse(proof));
     }
   }
 
   boolean isProvenFaulty(PeerId replica) {
-    return accused.contains(replica);
+    return proofs.containsKey(replica);
+  }
+
+  Optional<Equivocation> proofAgainst(PeerId replica) {
+    return Optional.ofNullable(proofs.get(replica));
   }
 }

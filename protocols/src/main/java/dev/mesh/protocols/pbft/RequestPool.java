@@ -6,11 +6,13 @@ import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.protocols.pbft.message.Request;
 import dev.mesh.protocols.pbft.message.RequestBatch;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -18,23 +20,52 @@ import java.util.TreeMap;
  * The requests that wait for execution, at most one for each {@link Lane}. Each client has its own
  * timer and its own turn in a batch, so that no client's requests can hide or delay those of
  * another.
+ *
+ * <p>A timer measures one request at a time: the client's oldest and its newest, in turn. The
+ * oldest is measured so that no request waits for ever. The newest is measured because a client
+ * gives up old requests, and a faulty primary could otherwise order only those. So the primary must
+ * order any request, or a later one of the same client, within three time-outs.
+ *
+ * <p>The timer does not limit the age of all requests, because a client could then depose a correct
+ * primary by sending more than the group can order.
  */
 final class RequestPool {
   private static final class Backlog {
-    /** The oldest request comes first. */
     final Map<Lane, Request> requests = new LinkedHashMap<>();
 
+    /** The request that the timer measures. A later request may have taken its lane since. */
+    private Optional<Request> timed = Optional.empty();
+
+    private boolean isTurnOfNewest;
     int waitedTicks;
 
-    Request oldest() {
-      return requests.values().iterator().next();
+    /** Returns the request that the timer measures, and chooses the next one if there is none. */
+    Request timed() {
+      if (timed.isEmpty()) {
+        // The number counts, not the arrival, because a faulty replica can pass on old requests.
+        Comparator<Request> byNumber = Comparator.comparingLong(Request::number);
+        timed = requests.values().stream().min(isTurnOfNewest ? byNumber.reversed() : byNumber);
+        isTurnOfNewest = !isTurnOfNewest;
+      }
+      return timed.orElseThrow();
+    }
+
+    void onExecuted(Lane lane, long number) {
+      if (timed.filter(it -> it.lane().equals(lane) && it.number() <= number).isPresent()) {
+        timed = Optional.empty();
+        waitedTicks = 0;
+      }
+    }
+
+    int tick() {
+      timed();
+      return ++waitedTicks;
     }
   }
 
   /**
    * A client, and the participant from which its request came. The sender is the client itself or a
-   * backup. A backup forwards only the oldest request of each client, which is the request that the
-   * backup's timer measures.
+   * backup. A backup forwards only the requests that its timers measure.
    */
   private record Source(PeerId client, PeerId sender) {}
 
@@ -70,22 +101,19 @@ final class RequestPool {
   }
 
   /**
-   * Notes that a request of a lane was executed. The client's timer starts again only if this lane
-   * has waited longest.
+   * Notes that a request of a lane was executed. The client's timer starts again only if this is
+   * the measured request, or a later one in the same lane.
    */
   void onExecuted(Lane lane, long number) {
     Backlog backlog = backlogs.get(lane.client());
     if (backlog == null || !backlog.requests.containsKey(lane)) {
       return;
     }
-    if (backlog.oldest().lane().equals(lane)) {
-      backlog.waitedTicks = 0;
-    }
-    Request request = backlog.requests.remove(lane);
-    if (request.number() > number) {
-      backlog.requests.put(lane, request);
+    backlog.onExecuted(lane, number);
+    if (backlog.requests.get(lane).number() > number) {
       return;
     }
+    backlog.requests.remove(lane);
     unproposed.remove(lane);
     if (backlog.requests.isEmpty()) {
       backlogs.remove(lane.client());
@@ -129,12 +157,12 @@ final class RequestPool {
 
   /** Advances the timers, and returns the longest waiting time of any client, in ticks. */
   int tick() {
-    backlogs.values().forEach(backlog -> backlog.waitedTicks++);
-    return backlogs.values().stream().mapToInt(backlog -> backlog.waitedTicks).max().orElse(0);
+    return backlogs.values().stream().mapToInt(Backlog::tick).max().orElse(0);
   }
 
-  List<Request> oldestOfEachClient() {
-    return backlogs.values().stream().map(Backlog::oldest).toList();
+  /** Returns, for each client, the latest request in the lane that the timer measures. */
+  List<Request> timedOfEachClient() {
+    return backlogs.values().stream().map(it -> it.requests.get(it.timed().lane())).toList();
   }
 
   List<Request> all() {

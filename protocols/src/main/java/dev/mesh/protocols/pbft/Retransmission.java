@@ -41,15 +41,15 @@ final class Retransmission {
   }
 
   /**
-   * Forwards each client's oldest request to the primary, because a faulty client may have sent the
-   * request only to the backups.
+   * Forwards the requests that the timers measure to the primary, because a faulty client may have
+   * sent them only to the backups.
    */
   void onTick() {
     answered.clear();
     fetches.clear();
     state.log.values().forEach(slot -> slot.ageTicks = Math.min(slot.ageTicks + 1, MIN_AGE_TICKS));
     if (!state.isPrimary()) {
-      state.pool.oldestOfEachClient().forEach(it -> state.outbox.send(state.primary(), it));
+      state.pool.timedOfEachClient().forEach(it -> state.outbox.send(state.primary(), it));
     }
   }
 
@@ -62,6 +62,9 @@ final class Retransmission {
       send.accept(
           new RecoveryAnswer(
               report.recovery().get().nonce(), state.lowWatermark(), state.wantedView));
+    }
+    if (report.wantedView() <= state.view) {
+      state.proofAgainst(state.primary()).ifPresent(send);
     }
     if (report.stable() < state.lowWatermark()) {
       send.accept(state.stable);

@@ -1,7 +1,6 @@
 package dev.mesh.protocols.pbft;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.CertifiedBatch;
 import dev.mesh.protocols.pbft.message.Phase;
 import dev.mesh.protocols.pbft.message.PrePrepare;
@@ -10,7 +9,6 @@ import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.Vote;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * A replica's knowledge of one sequence number. For each replica and phase, it holds the vote with
- * the latest view.
+ * the latest view, and the vote in the current view. So a vote for a later view cannot hide an
+ * equivocation in the current one.
  */
 final class Slot {
   Optional<PrePrepare> accepted = Optional.empty();
@@ -36,10 +35,11 @@ final class Slot {
 
   int ageTicks;
 
-  private final Map<Phase, Map<PeerId, SignedVote>> votes = new EnumMap<>(Phase.class);
+  private final Map<Phase, List<SignedVote>> votes = new EnumMap<>(Phase.class);
 
   void accept(PrePrepare prePrepare) {
     accepted = Optional.of(prePrepare);
+    add(prePrepare.signed(), prePrepare.vote().view());
     ownVotes.clear();
     ageTicks = 0;
   }
@@ -53,24 +53,33 @@ final class Slot {
   }
 
   /**
-   * Adds a vote, unless its signer has voted in this view or a later one. In that case, returns the
-   * signer's existing vote.
+   * Adds a vote, unless its signer has voted in the same view, or a later vote supersedes it. In
+   * that case, returns the signer's existing vote. No vote supersedes one in the current view.
    */
-  Optional<SignedVote> add(SignedVote signed) {
-    Map<PeerId, SignedVote> bySigner =
-        votes.computeIfAbsent(signed.vote().phase(), any -> new LinkedHashMap<>());
-    SignedVote known = bySigner.get(signed.signer());
-    if (known != null && known.vote().view() >= signed.vote().view()) {
-      return Optional.of(known);
+  Optional<SignedVote> add(SignedVote signed, long currentView) {
+    List<SignedVote> ofPhase =
+        votes.computeIfAbsent(signed.vote().phase(), any -> new ArrayList<>());
+    for (SignedVote known : ofPhase) {
+      if (known.signer().equals(signed.signer())
+          && (known.vote().view() == signed.vote().view()
+              || supersedes(known, signed, currentView))) {
+        return Optional.of(known);
+      }
     }
-    bySigner.put(signed.signer(), signed);
+    ofPhase.removeIf(
+        known -> known.signer().equals(signed.signer()) && supersedes(signed, known, currentView));
+    ofPhase.add(signed);
     return Optional.empty();
+  }
+
+  private static boolean supersedes(SignedVote one, SignedVote other, long currentView) {
+    return one.vote().view() > other.vote().view() && other.vote().view() != currentView;
   }
 
   /** Returns up to {@code max} signatures for a vote, each from a different replica. */
   List<SignedVote> matching(Vote vote, int max) {
     List<SignedVote> found = new ArrayList<>();
-    for (SignedVote signed : votes.getOrDefault(vote.phase(), Map.of()).values()) {
+    for (SignedVote signed : votes.getOrDefault(vote.phase(), List.of())) {
       if (found.size() < max && signed.vote().equals(vote)) {
         found.add(signed);
       }

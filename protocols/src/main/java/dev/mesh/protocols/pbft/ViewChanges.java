@@ -21,6 +21,9 @@ import java.util.Optional;
  * keeps voting. The replica leaves its view when 2f + 1 replicas want a later view. So a replica
  * that times out alone still takes part in the group (Bravo, Chockler and Gotsman, Liveness and
  * Latency of Byzantine State-Machine Replication, 2022).
+ *
+ * <p>A replica also wants the next view if it has proof that the primary has equivocated. {@link
+ * Retransmission} passes the proof to the replicas that do not want that view yet.
  */
 final class ViewChanges {
   private static final int MAX_DOUBLINGS = 8;
@@ -47,9 +50,9 @@ final class ViewChanges {
   }
 
   /**
-   * Advances the timer that measures the wait for the oldest request or for the NEW-VIEW. The
-   * time-out doubles with each view. The timer pauses during a state transfer, because the waiting
-   * requests may already be executed in the fetched state.
+   * Advances the timer that measures the wait for a request or for the NEW-VIEW. The time-out
+   * doubles with each view. The timer pauses during a state transfer, because the waiting requests
+   * may already be executed in the fetched state.
    */
   void onTick() {
     int waitedTicks = 0;

@@ -22,7 +22,10 @@ import dev.mesh.protocols.pbft.message.ViewChange;
 import dev.mesh.protocols.pbft.message.Vote;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A Byzantine replica. It runs a correct core, decides what that core hears, and replaces the
@@ -101,6 +104,70 @@ abstract class Attacker {
 
     private SignedVote forNull(Vote vote) {
       return sign(new Vote(vote.phase(), vote.view(), vote.sequence(), RequestBatch.NULL.digest()));
+    }
+  }
+
+  /**
+   * Equivocates towards a single backup, after a vote for a later view in which this replica is the
+   * primary again. The other backups see a correct primary.
+   */
+  static final class Concealer extends Attacker {
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      List<PeerId> replicas = world.group.replicas();
+      if (message instanceof PrePrepare it && to.equals(replicas.get(replicas.size() - 1))) {
+        send(to, forNull(it.vote().view() + replicas.size(), it));
+        world.events.after(PbftSimulation.TICK_MILLIS / 2, () -> send(to, it));
+        world.events.after(
+            PbftSimulation.TICK_MILLIS, () -> send(to, forNull(it.vote().view(), it)));
+      } else {
+        send(to, message);
+      }
+    }
+
+    private SignedVote forNull(long view, PrePrepare real) {
+      return sign(
+          new Vote(Phase.PRE_PREPARE, view, real.vote().sequence(), RequestBatch.NULL.digest()));
+    }
+  }
+
+  /**
+   * Holds back the requests of the impatient client. Shortly before each time-out, it orders the
+   * earliest request of each lane that a backup has asked for. It serves the other clients well.
+   */
+  static final class Starver extends Attacker {
+    private static final int DELAY_MILLIS = (Pbft.TIMEOUT_TICKS - 3) * PbftSimulation.TICK_MILLIS;
+
+    private final Map<Lane, TreeMap<Long, Request>> heldBack = new HashMap<>();
+    private final Map<PeerId, Lane> askedFor = new TreeMap<>();
+    private long nextReleaseMillis;
+
+    @Override
+    boolean hears(PeerId from, PbftMessage message) {
+      if (world.events.now() >= nextReleaseMillis) {
+        nextReleaseMillis = world.events.now() + DELAY_MILLIS;
+        askedFor.values().stream().distinct().forEach(this::releaseEarliest);
+      }
+      if (from.equals(keys.self())
+          || !(message instanceof Request it && it.lane().client().equals(ImpatientClient.ID))) {
+        return true;
+      }
+      heldBack.computeIfAbsent(it.lane(), any -> new TreeMap<>()).put(it.number(), it);
+      if (world.group.contains(from)) {
+        askedFor.put(from, it.lane());
+      }
+      return false;
+    }
+
+    private void releaseEarliest(Lane lane) {
+      if (!heldBack.get(lane).isEmpty()) {
+        send(keys.self(), heldBack.get(lane).pollFirstEntry().getValue());
+      }
+    }
+
+    @Override
+    void intercept(PeerId to, PbftMessage message) {
+      send(to, message);
     }
   }
 

@@ -28,10 +28,12 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Simulates a group with f faulty replicas, a hostile client, a bad network and crashes. Then the
- * network heals while the attackers go on, and all calls of correct clients must be answered.
+ * network heals while the attackers go on, and all calls of patient clients must be answered. A
+ * client that gives calls up must get answers, too, and no proven equivocator may stay primary.
  */
 final class PbftSimulation {
   static final Limits LIMITS = new Limits(4, 128);
@@ -50,6 +52,7 @@ final class PbftSimulation {
   private final List<SimulatedReplica> replicas = new ArrayList<>();
   private final List<Attacker.Amnesiac> amnesiacs = new ArrayList<>();
   private final Map<PeerId, PbftClient<Integer>> clients = new TreeMap<>();
+  private final ImpatientClient impatient;
   private final Set<PeerId> left = new HashSet<>();
   private final Set<Integer> unanswered = new HashSet<>();
   private BiPredicate<PeerId, PbftMessage> isWithheld = (to, message) -> false;
@@ -62,6 +65,10 @@ final class PbftSimulation {
     verifier = new Verifier(group, LIMITS, new TestKeys(CLIENTS.get(0)));
     network = new Network<>(events, random.fork(), this::receive);
     CLIENTS.forEach(id -> clients.put(id, new PbftClient<>(group, new TestKeys(id), 1)));
+    impatient = new ImpatientClient(this);
+  }
+
+  private void addReplicas() {
     // The faulty replicas are among the first primaries.
     List<PeerId> faulty =
         random.sample(group.replicas().subList(0, group.weakQuorum()), group.weakQuorum() - 1);
@@ -81,7 +88,7 @@ final class PbftSimulation {
   }
 
   private void addFaulty(PeerId id) {
-    switch (random.below(9)) {
+    switch (random.below(11)) {
       case 0 -> add(id, new Attacker.Silent());
       case 1 -> add(id, new Attacker.Selective());
       case 2 -> add(id, new Attacker.Slow());
@@ -90,6 +97,8 @@ final class PbftSimulation {
       case 5 -> add(id, new Attacker.Replayer());
       case 6 -> add(id, new Attacker.Mutator());
       case 7 -> add(id, new Attacker.Twin(true), new Attacker.Twin(false));
+      case 8 -> add(id, new Attacker.Starver());
+      case 9 -> add(id, new Attacker.Concealer());
       default -> amnesiacs.add(new Attacker.Amnesiac(addCorrect(id)));
     }
   }
@@ -105,6 +114,7 @@ final class PbftSimulation {
 
   /** Returns a hash of the outcome. */
   long run() {
+    addReplicas();
     replicas.forEach(SimulatedReplica::start);
     drawSides();
     tickClients();
@@ -113,9 +123,14 @@ final class PbftSimulation {
     isHealed = true;
     heal();
     int lastCall = calls + 4;
+    int answers = impatient.answers();
     demand(
         "all calls are answered",
         () -> calls > lastCall && unanswered.stream().allMatch(call -> call > lastCall));
+    demand("a client that gives calls up gets answers", () -> impatient.answers() > answers);
+    demand(
+        "no proven equivocator stays primary",
+        () -> correctStates().noneMatch(it -> it.isProvenFaulty(it.primary())));
     long reached = invariants.lastSequence();
     demand(
         "all correct replicas catch up and vote",
@@ -123,6 +138,28 @@ final class PbftSimulation {
             replicas.stream()
                 .allMatch(it -> it.attacker.isPresent() || hasCaughtUp(it.state(), reached)));
     return invariants.hash() * 31 + events.now();
+  }
+
+  /**
+   * Runs with a faulty first primary and no other fault, so that only the primary's own conduct can
+   * end its view. The impatient client must get an answer within each of its call time-outs.
+   * Returns the lowest view of a correct replica.
+   */
+  long runUnder(Attacker primary, int callTimeouts) {
+    add(group.primary(0), primary);
+    group.replicas().stream().skip(1).forEach(this::addCorrect);
+    heal();
+    tickClients();
+    for (int round = 0; round < callTimeouts; round++) {
+      int answers = impatient.answers();
+      events.run(events.now() + ImpatientClient.CALL_TIMEOUT_TICKS * TICK_MILLIS, () -> false);
+      assertTrue(impatient.answers() > answers, "a client that gives calls up gets answers");
+    }
+    return correctStates().mapToLong(it -> it.view).min().orElseThrow();
+  }
+
+  private Stream<PbftState> correctStates() {
+    return replicas.stream().filter(it -> it.attacker.isEmpty()).map(SimulatedReplica::state);
   }
 
   /**
@@ -216,6 +253,7 @@ final class PbftSimulation {
   private void tickClients() {
     clients.forEach(
         (id, client) -> client.onTick(call -> false).forEach(again -> sendHonestly(id, again)));
+    impatient.onTick();
     if (unanswered.size() < 6) {
       PeerId id = random.pick(CLIENTS);
       int burst = random.below(200) == 0 ? NormalCase.MIN_PIPELINED_REQUESTS + 4 : 1;
@@ -252,7 +290,9 @@ final class PbftSimulation {
   }
 
   private void receive(PeerId from, PeerId to, PbftMessage message) {
-    if (message instanceof Reply reply && clients.containsKey(to)) {
+    if (message instanceof Reply reply && to.equals(ImpatientClient.ID)) {
+      impatient.onReply(from, reply);
+    } else if (message instanceof Reply reply && clients.containsKey(to)) {
       clients
           .get(to)
           .onReply(from, reply)

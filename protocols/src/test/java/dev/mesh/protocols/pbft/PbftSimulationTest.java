@@ -1,5 +1,7 @@
 package dev.mesh.protocols.pbft;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mesh.protocols.simulation.Seeds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -7,9 +9,28 @@ import org.junit.jupiter.api.Test;
 class PbftSimulationTest {
   private static final List<Integer> SIZES = List.of(4, 4, 7, 4, 7, 4, 10);
 
+  private static PbftSimulation simulation(long seed) {
+    return new PbftSimulation(SIZES.get(Math.floorMod(seed, SIZES.size())), seed);
+  }
+
   @Test
   void agreesAndMakesProgressDespiteByzantineReplicas() {
+    Seeds.run(400, seed -> simulation(seed).run());
+  }
+
+  @Test
+  void aPrimaryCannotStarveAClientThatGivesCallsUp() {
+    Seeds.run(8, seed -> simulation(seed).runUnder(new Attacker.Starver(), 6));
+  }
+
+  @Test
+  void aPrimaryThatOneBackupCatchesEquivocatingIsReplaced() {
     Seeds.run(
-        400, seed -> new PbftSimulation(SIZES.get(Math.floorMod(seed, SIZES.size())), seed).run());
+        8,
+        seed -> {
+          long view = simulation(seed).runUnder(new Attacker.Concealer(), 1);
+          assertEquals(1, view);
+          return view;
+        });
   }
 }

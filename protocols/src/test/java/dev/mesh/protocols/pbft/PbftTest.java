@@ -34,6 +34,7 @@ import dev.mesh.protocols.pbft.message.SignedVote;
 import dev.mesh.protocols.pbft.message.StatusReport;
 import dev.mesh.protocols.pbft.message.ViewChange;
 import dev.mesh.protocols.pbft.message.Vote;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests one rule at a time. */
 class PbftTest {
@@ -113,6 +116,42 @@ class PbftTest {
     assertEquals(List.of(PREPARE), backup.votes(Phase.PREPARE));
     assertTrue(Equivocation.fromBytes(backup.accusations.get(0).toBytes()).isProven(CLIENT));
     assertEquals(1, backup.report().wantedView());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aVoteForALaterViewHidesNoEquivocation(int position) {
+    for (Phase phase : List.of(Phase.PRE_PREPARE, Phase.COMMIT)) {
+      LoneReplica witness = new LoneReplica(3);
+      List<Vote> votes = new ArrayList<>(List.of(vote(phase, 0, 1, A), vote(phase, 0, 1, B)));
+      votes.add(position, vote(phase, 4, 1, A));
+      votes.forEach(vote -> witness.votesFrom(vote, 0));
+      assertEquals(1, witness.accusations.size());
+    }
+  }
+
+  @Test
+  void aRestartHidesNoEquivocation() {
+    backup.from(0, prePrepare(0, 1, A));
+    backup.restart(OptionalLong.empty());
+    backup.from(0, prePrepare(0, 1, B));
+    assertEquals(1, backup.accusations.size());
+  }
+
+  @Test
+  void repeatsTheProofAgainstThePrimaryUntilTheOthersWantTheNextView() {
+    LoneReplica other = new LoneReplica(2);
+    backup.from(0, prePrepare(0, 1, A), prePrepare(0, 1, B));
+    for (int tick = 0; tick < 2; tick++) {
+      backup.from(2, other.report());
+      backup.tick(1);
+    }
+    other.from(3, backup.sent(Equivocation.class).get(1));
+    other.tick(1);
+    assertEquals(1, other.report().wantedView());
+    assertEquals(backup.accusations, other.accusations);
+    backup.from(2, other.report());
+    assertEquals(2, backup.sent(Equivocation.class).size());
   }
 
   // ---- the disk
@@ -248,6 +287,40 @@ class PbftTest {
     assertEquals(0, backup.report().wantedView());
     backup.tick(1);
     assertEquals(1, backup.report().wantedView());
+  }
+
+  @Test
+  void anEarlierRequestOfTheSameLaneDoesNotRestartTheTimer() {
+    backup.fromClient(request(0, 2));
+    backup.tick(Pbft.TIMEOUT_TICKS - 1);
+    backup.from(0, committed(1, A));
+    backup.tick(1);
+    assertEquals(1, backup.report().wantedView());
+  }
+
+  @Test
+  void theTimerRunsForTheOldestAndTheNewestRequestInTurn() {
+    backup.fromClient(request(3, 4), request(0, 1), request(1, 2), request(2, 3));
+    for (int sequence = 1; sequence <= 4; sequence++) {
+      backup.tick(Pbft.TIMEOUT_TICKS - 1);
+      List<Request> forwarded = backup.sent(Request.class);
+      backup.from(
+          0, committed(sequence, RequestBatch.of(List.of(forwarded.get(forwarded.size() - 1)))));
+    }
+    assertEquals(
+        List.of(1L, 4L, 2L, 3L), backup.sent(Reply.class).stream().map(Reply::number).toList());
+    assertEquals(0, backup.report().wantedView());
+  }
+
+  @Test
+  void aClientCannotDeposeThePrimaryByReplacingItsRequests() {
+    for (int number = 1; number <= 2 * Pbft.TIMEOUT_TICKS; number++) {
+      backup.fromClient(request(0, number));
+      backup.tick(1);
+      backup.fromClient(request(0, number + 1));
+      backup.from(0, committed(number, RequestBatch.of(List.of(request(0, number)))));
+    }
+    assertEquals(0, backup.report().wantedView());
   }
 
   @Test

@@ -24,6 +24,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.CertifiedBatch;
 import dev.mesh.protocols.pbft.message.Chunk;
+import dev.mesh.protocols.pbft.message.Equivocation;
 import dev.mesh.protocols.pbft.message.InvalidMessageException;
 import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.protocols.pbft.message.NewView;
@@ -123,6 +124,25 @@ class VerifierTest {
     assertRefused(
         "2f + 1",
         ViewChange.sign(GROUP.groupId(), new TestKeys(replica(1)), 1, unproven, List.of()));
+  }
+
+  @Test
+  void aProofOfEquivocationNeedsTwoConflictingVotesOfOneReplicaInThisGroup() {
+    SignedVote first = prePrepare(0, 1, A).signed();
+    SignedVote second = prePrepare(0, 1, B).signed();
+    Equivocation proof = new Equivocation(GROUP.groupId(), first, second);
+    assertEquals(proof, PbftCodec.decode(PbftCodec.encode(proof)));
+    verifier.check(replica(1), proof);
+    assertRefused("another group", new Equivocation(Bytes.utf8("other"), first, second));
+    assertRefused(
+        "no contradiction", new Equivocation(GROUP.groupId(), first, prePrepare(4, 1, B).signed()));
+    SignedVote forged = new SignedVote(second.vote(), replica(0), first.signature());
+    assertRefused("forged", new Equivocation(GROUP.groupId(), first, forged));
+    Vote commit = vote(Phase.COMMIT, 0, 1, A);
+    assertRefused(
+        "no contradiction",
+        new Equivocation(
+            GROUP.groupId(), signed(0, commit), signed(1, vote(Phase.COMMIT, 0, 1, B))));
   }
 
   @Test

@@ -181,7 +181,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
       }
     }
     received.onDone().run();
-    return startQueuedCalls();
+    return startQueuedCalls(Deque::removeFirst);
   }
 
   private Behavior<Command> onPersisted(Persisted persisted) {
@@ -234,7 +234,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
     if (!timers.isTimerActive(Due.CLIENT_TICK)) {
       timers.startTimerWithFixedDelay(Due.CLIENT_TICK, tick.dividedBy(2));
     }
-    return startQueuedCalls();
+    return startQueuedCalls(Deque::removeFirst);
   }
 
   private Behavior<Command> onClientTick() {
@@ -243,12 +243,14 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
     if (client.isIdle() && queued.isEmpty()) {
       timers.cancel(Due.CLIENT_TICK);
     }
-    return startQueuedCalls();
+    // The lanes of calls that have timed out go to the newest calls. The oldest ones would time out
+    // before the replicas suspect a primary that holds them back.
+    return startQueuedCalls(Deque::removeLast);
   }
 
-  private Behavior<Command> startQueuedCalls() {
+  private Behavior<Command> startQueuedCalls(Function<Deque<Propose>, Propose> take) {
     while (!queued.isEmpty() && client.hasFreeLane()) {
-      Propose next = queued.remove();
+      Propose next = take.apply(queued);
       if (next.replyTo().beginAttempt()) {
         send(client.propose(next.command(), next.replyTo()));
       }

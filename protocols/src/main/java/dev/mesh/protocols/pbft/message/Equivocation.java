@@ -9,7 +9,8 @@ import dev.mesh.protocols.PeerId;
  * Two votes of one replica that contradict each other. Anybody with the replica's public key can
  * check them.
  */
-public record Equivocation(Bytes groupId, SignedVote first, SignedVote second) {
+public record Equivocation(Bytes groupId, SignedVote first, SignedVote second)
+    implements PbftMessage {
   public PeerId accused() {
     return first.signer();
   }
@@ -21,15 +22,23 @@ public record Equivocation(Bytes groupId, SignedVote first, SignedVote second) {
         && second.isGenuine(groupId, keys);
   }
 
-  public Bytes toBytes() {
-    BinaryWriter out = new BinaryWriter(512).bytes(groupId);
-    first.writeTo(out);
+  @Override
+  public void writeTo(BinaryWriter out) {
+    first.writeTo(out.bytes(groupId));
     second.writeTo(out);
+  }
+
+  public Bytes toBytes() {
+    BinaryWriter out = new BinaryWriter(512);
+    writeTo(out);
     return out.done();
   }
 
   public static Equivocation fromBytes(Bytes bytes) {
-    BinaryReader in = new BinaryReader(bytes);
+    return readFrom(new BinaryReader(bytes));
+  }
+
+  static Equivocation readFrom(BinaryReader in) {
     return new Equivocation(in.bytes(), SignedVote.readFrom(in), SignedVote.readFrom(in));
   }
 }

@@ -18,7 +18,8 @@ public sealed interface PbftMessage
         StatusReport,
         RecoveryAnswer,
         Fetch,
-        Chunk {
+        Chunk,
+        Equivocation {
 
   /** Writes the fields. {@link PbftCodec} adds the kind of the message. */
   void writeTo(BinaryWriter out);

@@ -57,6 +57,8 @@ public final class Verifier {
       checkNumbers(it.stable(), it.wantedView());
     } else if (message instanceof Chunk it) {
       require(Digests.of(it.content()).equals(it.digest()), "a chunk does not match its digest");
+    } else if (message instanceof Equivocation it) {
+      checkEquivocation(it);
     }
   }
 
@@ -81,6 +83,14 @@ public final class Verifier {
         vote.phase() != Phase.PRE_PREPARE || isPrimary, "a PRE-PREPARE is not from the primary");
     require(vote.phase() != Phase.PREPARE || !isPrimary, "a PREPARE is from the primary");
     require(signed.isGenuine(group.groupId(), keys), "a vote has a forged signature");
+  }
+
+  private void checkEquivocation(Equivocation proof) {
+    require(
+        proof.groupId().equals(group.groupId()), "a proof of equivocation is from another group");
+    checkVote(proof.first());
+    checkVote(proof.second());
+    require(proof.isProven(keys), "a proof of equivocation shows no contradiction");
   }
 
   private void checkPrePrepare(PrePrepare prePrepare) {
