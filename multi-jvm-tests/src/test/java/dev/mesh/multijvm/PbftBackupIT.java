@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class PbftBackupIT {
   @TempDir private Path backups;
+  @TempDir private Path laterBackups;
   private MeshCluster cluster;
   private String decision;
 
@@ -58,6 +59,14 @@ class PbftBackupIT {
         .untilAsserted(
             () -> assertHas("approved", cluster.client(3).get("/v1/decisions").body().toString()));
 
+    // The ids of restored groups depend on the backup, and the signatures on these ids.
+    await()
+        .atMost(TestPeer.TIMEOUT)
+        .untilAsserted(
+            () ->
+                Programs.mesh(
+                    0, "backup", laterBackups, "--mesh", cluster.peer(3).address().base()));
+
     Files.writeString(file, "damage");
     assertHas(
         "pbft.backup is missing or damaged",
@@ -75,7 +84,9 @@ class PbftBackupIT {
     Path file = Path.of(new ObjectMapper().readTree(printed).path("pbft").asText());
     Path list = Path.of(cluster.settings(0).getString("mesh.pbft.trust-list"));
     List<String> old = Files.readAllLines(list);
-    List<String> lines = new ArrayList<>(List.of(TrustList.RESTORE + " " + file));
+    Files.write(list.resolveSibling("old-list"), old);
+    List<String> lines =
+        new ArrayList<>(List.of(TrustList.RESTORE + " " + file, TrustList.SIGNED_BY + " old-list"));
     for (int peer = 0; peer < 4; peer++) {
       String address = old.get(peer).split(" ", 3)[1];
       lines.add(TrustList.line("p" + peer, address, SigningKey.in(dataFolder(peer)).publicKey()));

@@ -267,6 +267,12 @@ final class Checkpoints {
     }
   }
 
+  Optional<StableCheckpoint> stable() {
+    return Optional.ofNullable(snapshots.get(state.lowWatermark()))
+        .filter(it -> it.digest().equals(state.stable.vote().digest()))
+        .map(it -> new StableCheckpoint(state.stable, it.content()));
+  }
+
   Optional<Bytes> part(Fetch fetch) {
     return Optional.ofNullable(snapshots.get(fetch.sequence()))
         .map(it -> it.parts().get(fetch.digest()));

@@ -70,6 +70,11 @@ public final class ClientTable implements OrderedService {
     return new BinaryReader(barrierAnswer).i64();
   }
 
+  /** Returns the machine's part of a {@link #snapshot}. */
+  public static Bytes machineSnapshotOf(Bytes snapshot) {
+    return new BinaryReader(snapshot).bytes();
+  }
+
   @Override
   public List<Reply> deliver(long sequence, RequestBatch batch, Certificate certificate) {
     List<Reply> fresh = new ArrayList<>();

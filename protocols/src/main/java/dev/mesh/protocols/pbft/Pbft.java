@@ -255,6 +255,11 @@ public final class Pbft {
         amnesia.map(Amnesia::report));
   }
 
+  /** Returns the stable checkpoint; empty before the first one, and while its state is fetched. */
+  public Optional<StableCheckpoint> stableCheckpoint() {
+    return checkpoints.stable();
+  }
+
   public PbftStatus status() {
     Map<PeerId, StatusReport> all = reports.byReplica();
     all.put(state.self, ownReport());

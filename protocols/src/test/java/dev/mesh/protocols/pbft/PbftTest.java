@@ -15,14 +15,17 @@ import static dev.mesh.protocols.pbft.Messages.viewChange;
 import static dev.mesh.protocols.pbft.Messages.vote;
 import static dev.mesh.protocols.pbft.Messages.wants;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.Certificate;
 import dev.mesh.protocols.pbft.message.CertifiedBatch;
 import dev.mesh.protocols.pbft.message.Chunk;
 import dev.mesh.protocols.pbft.message.Equivocation;
 import dev.mesh.protocols.pbft.message.Fetch;
+import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.protocols.pbft.message.NewView;
 import dev.mesh.protocols.pbft.message.Phase;
 import dev.mesh.protocols.pbft.message.PrePrepare;
@@ -261,6 +264,33 @@ class PbftTest {
     assertEquals(128, backup.report().executed());
     assertEquals(primary.sent(Reply.class), backup.sent(Reply.class));
     assertEquals(0, backup.report().wantedView());
+  }
+
+  @Test
+  void aStableCheckpointIsProvenByFPlusOneSignaturesForItsContent() {
+    Vote vote = executeUpToCheckpoint(backup);
+    assertEquals(Optional.empty(), backup.core.stableCheckpoint());
+    backup.votesFrom(vote, 0, 1);
+    StableCheckpoint stable = backup.core.stableCheckpoint().orElseThrow();
+    assertTrue(isProven(stable.certificate(), stable.content()));
+    assertTrue(isProven(Messages.certificate(vote, 0, 2), stable.content()));
+    assertFalse(isProven(stable.certificate(), A.bytes()));
+    List<SignedVote> withClient =
+        List.of(Messages.signed(0, vote), vote.sign(GROUP.groupId(), CLIENT));
+    assertFalse(isProven(Certificate.of(vote, withClient), stable.content()));
+    assertFalse(
+        isProven(Messages.certificate(vote.inPhase(Phase.COMMIT), 0, 1, 2), stable.content()));
+  }
+
+  private static boolean isProven(Certificate certificate, Bytes content) {
+    return new StableCheckpoint(certificate, content).isProven(GROUP, Limits.USUAL, CLIENT);
+  }
+
+  @Test
+  void offersNoStableCheckpointWhileItHasAnotherState() {
+    executeUpToCheckpoint(backup);
+    backup.from(0, stable(128, A.digest()));
+    assertEquals(Optional.empty(), backup.core.stableCheckpoint());
   }
 
   @Test

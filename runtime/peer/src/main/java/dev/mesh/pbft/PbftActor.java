@@ -11,6 +11,7 @@ import dev.mesh.protocols.pbft.Pbft;
 import dev.mesh.protocols.pbft.PbftClient;
 import dev.mesh.protocols.pbft.PbftEffect;
 import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.pbft.StableCheckpoint;
 import dev.mesh.protocols.pbft.message.Limits;
 import dev.mesh.protocols.pbft.message.PbftMessage;
 import dev.mesh.protocols.pbft.message.Reply;
@@ -42,11 +43,9 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
 
   record Propose(Bytes command, OpenCalls.Call<Bytes> replyTo) implements Command {}
 
-  /**
-   * Asks for a snapshot of the machine, once the replica has executed the batch with this sequence
-   * number.
-   */
-  record TakeSnapshot(long sequence, OpenCalls.Call<PbftBackup.Group> replyTo) implements Command {}
+  /** Asks for the first stable checkpoint that the replica has at or above this sequence number. */
+  record AwaitCheckpoint(long sequence, OpenCalls.Call<StableCheckpoint> replyTo)
+      implements Command {}
 
   private record Received(PeerId from, List<PbftMessage> messages, Runnable onDone)
       implements Command {}
@@ -77,7 +76,6 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   private final TimerScheduler<Command> timers;
   private final Duration tick;
   private final ReplicaDisk disk;
-  private final ClientTable.Machine machine;
 
   private final PbftClient<OpenCalls.Call<Bytes>> client;
 
@@ -90,11 +88,8 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
    */
   private final Deque<Propose> queued = new ArrayDeque<>();
 
-  /**
-   * The snapshot requests that wait until the replica has caught up. A request is dropped when its
-   * call times out.
-   */
-  private final List<TakeSnapshot> wantedSnapshots = new ArrayList<>();
+  /** The calls that wait for a stable checkpoint. A call is dropped when it times out. */
+  private final List<AwaitCheckpoint> awaitedCheckpoints = new ArrayList<>();
 
   /** The outgoing messages, which are sent as one batch when the actor processes the next FLUSH. */
   private final List<PbftEffect.Send> unsent = new ArrayList<>();
@@ -116,7 +111,6 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
     this.timers = timers;
     this.tick = service.settings.viewChangeTimeout().dividedBy(Pbft.TIMEOUT_TICKS);
     this.disk = new ReplicaDisk(service.store, group.replicas().groupId());
-    this.machine = machine;
     this.client = new PbftClient<>(group.replicas(), service.keys, service.firstRequestNumber);
     this.replica =
         group.isReplica()
@@ -165,7 +159,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
         .onMessage(Received.class, this::onReceived)
         .onMessage(Persisted.class, this::onPersisted)
         .onMessage(Propose.class, this::onPropose)
-        .onMessage(TakeSnapshot.class, this::onTakeSnapshot)
+        .onMessage(AwaitCheckpoint.class, this::onAwaitCheckpoint)
         .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.REPLICA_TICK, this::onReplicaTick)
         .onMessageEquals(Due.CLIENT_TICK, this::onClientTick)
@@ -210,22 +204,22 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
               status.primary().get());
     }
     group.updateStatus(Optional.of(status));
-    return takeSnapshots();
+    return handOverCheckpoint();
   }
 
-  private Behavior<Command> onTakeSnapshot(TakeSnapshot wanted) {
-    wantedSnapshots.add(wanted);
-    return takeSnapshots();
+  private Behavior<Command> onAwaitCheckpoint(AwaitCheckpoint awaited) {
+    awaitedCheckpoints.add(awaited);
+    return handOverCheckpoint();
   }
 
-  private Behavior<Command> takeSnapshots() {
-    for (TakeSnapshot wanted : wantedSnapshots) {
-      long executed = replica.map(core -> core.status().own().executed()).orElse(-1L);
-      if (executed >= wanted.sequence()) {
-        wanted.replyTo().complete(new PbftBackup.Group(group.name(), executed, machine.snapshot()));
-      }
+  private Behavior<Command> handOverCheckpoint() {
+    for (AwaitCheckpoint awaited : awaitedCheckpoints) {
+      replica
+          .flatMap(Pbft::stableCheckpoint)
+          .filter(stable -> stable.sequence() >= awaited.sequence())
+          .ifPresent(awaited.replyTo()::complete);
     }
-    wantedSnapshots.removeIf(wanted -> wanted.replyTo().isDone());
+    awaitedCheckpoints.removeIf(awaited -> awaited.replyTo().isDone());
     return this;
   }
 

@@ -9,6 +9,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
 import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.pbft.StableCheckpoint;
 import dev.mesh.protocols.pbft.message.Equivocation;
 import dev.mesh.protocols.pbft.message.InvalidMessageException;
 import dev.mesh.protocols.pbft.message.Limits;
@@ -139,24 +140,35 @@ public final class PbftGroup {
   }
 
   /**
-   * Sends a barrier to the group, and takes a snapshot once the local replica has executed the
-   * barrier.
+   * Returns a stable checkpoint that includes every command that was acknowledged before this call.
+   * Sends barriers, one after the other, until the group reaches its next checkpoint.
    */
-  CompletionStage<PbftBackup.Group> snapshot() {
-    return propose(ClientTable.BARRIER)
-        .thenCompose(answer -> snapshotAfter(ClientTable.sequenceOf(answer)));
+  CompletionStage<StableCheckpoint> nextCheckpoint() {
+    int interval = Limits.USUAL.checkpointInterval();
+    return barrier()
+        .thenCompose(sequence -> advance(sequence, sequence + Math.floorMod(-sequence, interval)));
   }
 
-  private CompletionStage<PbftBackup.Group> snapshotAfter(long sequence) {
-    OpenCalls.Call<PbftBackup.Group> call =
+  private CompletionStage<Long> barrier() {
+    return propose(ClientTable.BARRIER).thenApply(ClientTable::sequenceOf);
+  }
+
+  private CompletionStage<StableCheckpoint> advance(long reached, long checkpoint) {
+    return reached < checkpoint
+        ? barrier().thenCompose(sequence -> advance(sequence, checkpoint))
+        : awaitStable(checkpoint);
+  }
+
+  private CompletionStage<StableCheckpoint> awaitStable(long sequence) {
+    OpenCalls.Call<StableCheckpoint> call =
         calls.open(
             service.settings.callTimeout(),
             (why, uncertain) ->
                 new ReplicatedLogException(
                     Reason.UNAVAILABLE,
-                    "this peer's replica of '%s' has not reached sequence number %d (%s)"
+                    "this peer's replica of '%s' has no stable checkpoint at sequence number %d (%s)"
                         .formatted(name, sequence, why)));
-    actor.accept(new PbftActor.TakeSnapshot(sequence, call));
+    actor.accept(new PbftActor.AwaitCheckpoint(sequence, call));
     return call;
   }
 

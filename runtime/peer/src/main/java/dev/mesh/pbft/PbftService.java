@@ -7,28 +7,28 @@ import dev.mesh.groups.link.Parent;
 import dev.mesh.pbft.link.Ed25519;
 import dev.mesh.pbft.link.PbftTransport;
 import dev.mesh.pbft.link.SigningKey;
+import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
-import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.ClientTable;
-import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import dev.mesh.protocols.pbft.message.Signatures;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This participant's keys, connections and pBFT groups. The connections and groups stop when the
@@ -53,7 +53,7 @@ public final class PbftService {
   final boolean hasLostDisk;
   final long firstRequestNumber;
   final Consumer<Offence> onOffence;
-  private final Optional<Bytes> backupDigest;
+  private final GroupIds groupIds;
 
   /**
    * The ids of the groups that had a state when this peer started, and that have not been joined
@@ -83,7 +83,9 @@ public final class PbftService {
     this.store = store;
     this.firstRequestNumber = incarnation << NUMBER_BITS;
     this.onOffence = onOffence;
-    this.backupDigest = settings.restored().map(PbftBackup::digest);
+    this.groupIds =
+        new GroupIds(
+            settings.list(), settings.meshName(), settings.restored().map(PbftBackup::digest));
     this.unjoined = ReplicaDisk.groupIds(store);
     boolean hasVotes = !unjoined.isEmpty();
     settings
@@ -94,7 +96,6 @@ public final class PbftService {
     this.hasLostDisk = !key.wasMadeWith(store);
     try {
       this.keys = new Ed25519(settings.list(), settings.name(), key);
-      checkAgainstBackup();
       checkAgainstFormerList(hasVotes);
       this.transport =
           new PbftTransport(settings.list(), key, settings.meshName(), settings.localHost());
@@ -102,18 +103,28 @@ public final class PbftService {
       throw new ConfigException.Generic("mesh.pbft.trust-list: " + e.getMessage(), e);
     }
     system.classicSystem().registerOnTermination(transport::close);
-  }
-
-  private void checkAgainstBackup() {
-    List<String> former = settings.restored().map(PbftBackup::replicas).orElse(replicaNames());
-    if (!former.equals(replicaNames())) {
-      throw new IllegalArgumentException(
-          "the backup has the replicas %s; give the new replicas these names".formatted(former));
+    if (!hasVotes) {
+      settings.restored().ifPresent(this::reportRestore);
     }
   }
 
-  private List<String> replicaNames() {
-    return settings.list().replicas().stream().map(PeerId::value).toList();
+  private void reportRestore(PbftBackup backup) {
+    Logger log = LoggerFactory.getLogger(PbftService.class);
+    List<String> restored =
+        backup.groups().stream()
+            .map(it -> "'%s' at %d".formatted(it.name(), it.sequence()))
+            .toList();
+    log.info("These pBFT groups start from a backup: {}", restored);
+    if (!backup.isSigned()) {
+      log.warn(
+          "The pBFT backup has no signatures, so its states are the word of one replica, and this"
+              + " peer cannot tell whether the keys are new. Take a new backup soon");
+    } else if (settings.list().signedBy().isEmpty()) {
+      log.warn(
+          "The signatures of the pBFT backup were checked only against the keys in the backup"
+              + " itself. Add the line '{} FILE' to the trust list, with the old list as FILE",
+          TrustList.SIGNED_BY);
+    }
   }
 
   /** Refuses a changed trust list if the change would invalidate the stored votes and requests. */
@@ -135,18 +146,9 @@ public final class PbftService {
     stored.putMeta(PARTICIPANTS, Bytes.utf8(String.join("\n", now)).toArray());
   }
 
-  /**
-   * Returns a group's replica set. After a restore, the group id depends on the backup, so replicas
-   * that start from different states never form a group.
-   */
+  /** Returns a group's replica set. After a restore, the group's id depends on the backup. */
   public ReplicaSet replicaSet(String groupName) {
-    ReplicaSet group = settings.list().group(settings.meshName(), groupName);
-    return backupDigest
-        .map(
-            digest ->
-                Digests.of(new BinaryWriter(64).append(group.groupId()).append(digest).done()))
-        .map(id -> new ReplicaSet(id, group.replicas()))
-        .orElse(group);
+    return groupIds.replicaSet(groupName);
   }
 
   public Set<PeerId> participants() {
@@ -195,8 +197,9 @@ public final class PbftService {
   }
 
   /**
-   * Takes snapshots of this participant's replicas. The snapshots contain every command that was
-   * acknowledged before this call. The stage fails like {@link PbftGroup#propose}.
+   * Takes a stable checkpoint from each of this participant's replicas. The checkpoints contain
+   * every command that was acknowledged before this call. The stage fails like {@link
+   * PbftGroup#propose}.
    *
    * @param names the groups to back up; empty for all
    * @throws IllegalStateException if no replica of a wanted group runs here
@@ -216,7 +219,8 @@ public final class PbftService {
         groups.values().stream()
             .filter(it -> names.isEmpty() || names.contains(it.name()))
             .toList();
-    return Stages.each(wanted, PbftGroup::snapshot)
-        .thenApplyAsync(all -> new PbftBackup(replicaNames(), all), system.executionContext());
+    return Stages.each(
+            wanted, group -> group.nextCheckpoint().thenApply(it -> Map.entry(group.name(), it)))
+        .thenApplyAsync(all -> PbftBackup.of(groupIds, all), system.executionContext());
   }
 }

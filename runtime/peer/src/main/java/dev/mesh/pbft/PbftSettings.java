@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The section {@code mesh.pbft}, and the other settings that pBFT uses.
  *
- * @param restored the backup that the trust list names
+ * @param restored the backup that the trust list names, checked against that list
  * @param name this participant's name in the trust list
  * @param localHost the address to listen on; if it is empty, this participant listens on its host
  *     from the trust list
@@ -48,10 +48,7 @@ public record PbftSettings(
     return Optional.of(
         new PbftSettings(
             list,
-            mesh.parsed(
-                "pbft.trust-list",
-                file ->
-                    list.backup().map(Path.of(file)::resolveSibling).map(PbftSettings::readBackup)),
+            mesh.parsed("pbft.trust-list", file -> readBackup(list, Path.of(file))),
             root.getString("mesh.name"),
             mesh.parsed("peer-name", PeerId::new),
             Optional.of(root.getString("mesh.pbft.bind-host")).filter(host -> !host.isEmpty()),
@@ -66,6 +63,32 @@ public record PbftSettings(
     } catch (IOException e) {
       throw new IllegalArgumentException(
           Failures.describe(e) + "; make the list with 'mesh keys trust'", e);
+    }
+  }
+
+  /** Reads and checks the backup that a list names. The names of files are relative to the list. */
+  static Optional<PbftBackup> readBackup(TrustList list, Path listFile) {
+    Optional<PbftBackup> named =
+        list.backup().map(listFile::resolveSibling).map(PbftSettings::readBackup);
+    named.ifPresent(
+        backup -> {
+          list.signedBy()
+              .map(listFile::resolveSibling)
+              .map(PbftSettings::readOldList)
+              .ifPresent(backup::checkSignedBy);
+          backup.checkRestoreWith(list);
+        });
+    return named;
+  }
+
+  private static TrustList readOldList(Path file) {
+    try {
+      return TrustList.parse(Files.readString(file));
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "the old list %s cannot be read (%s); copy it there unchanged"
+              .formatted(file, Failures.describe(e)),
+          e);
     }
   }
 

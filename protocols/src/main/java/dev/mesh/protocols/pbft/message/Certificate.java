@@ -40,7 +40,7 @@ public record Certificate(Vote vote, SortedMap<PeerId, Bytes> signatures) implem
     signatures.forEach((signer, signature) -> out.text(signer.value()).bytes(signature));
   }
 
-  static Certificate readFrom(BinaryReader in) {
+  public static Certificate readFrom(BinaryReader in) {
     Vote vote = Vote.readFrom(in);
     SortedMap<PeerId, Bytes> signatures = new TreeMap<>();
     for (int left = in.u8(); left > 0; left--) {

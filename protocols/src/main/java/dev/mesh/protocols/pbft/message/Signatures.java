@@ -6,11 +6,8 @@ import dev.mesh.protocols.PeerId;
 /**
  * The private key of one participant, and the public keys of all. Implementations are thread-safe.
  */
-public interface Signatures {
+public interface Signatures extends PublicKeys {
   PeerId self();
 
   Bytes sign(Bytes content);
-
-  /** Returns whether a signature is genuine; false if the signer is unknown. */
-  boolean isValid(PeerId signer, Bytes content, Bytes signature);
 }

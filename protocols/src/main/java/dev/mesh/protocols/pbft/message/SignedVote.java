@@ -7,7 +7,7 @@ import dev.mesh.protocols.PeerId;
 
 /** A vote with the signature of one replica. */
 public record SignedVote(Vote vote, PeerId signer, Bytes signature) implements PbftMessage {
-  boolean isGenuine(Bytes groupId, Signatures keys) {
+  public boolean isGenuine(Bytes groupId, PublicKeys keys) {
     return keys.isValid(signer, vote.signedContent(groupId), signature);
   }
 

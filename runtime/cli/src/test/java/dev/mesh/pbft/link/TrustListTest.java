@@ -9,9 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.client.Ports;
 import dev.mesh.node.TestNode;
-import dev.mesh.pbft.PbftBackup;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -52,6 +53,7 @@ class TrustListTest {
     assertRefused("3f + 1 replicas, not 5", lines(0, 1, 2, 3, 4));
     assertRefused("'twin' appears twice", lines(0, 1, 2) + lines(2).replaceFirst("r2", "twin"));
     assertRefused("mesh keys trust", "a b c");
+    assertRefused("no line 'restore:'", "signed-by: a\n" + lines(0, 1, 2, 3));
     assertRefused("several backups", "restore: a\nrestore: b\n" + lines(0, 1, 2, 3));
   }
 
@@ -162,10 +164,16 @@ class TrustListTest {
     }
   }
 
+  /** Writes a backup in the first format, which has no signatures. */
   private void writeBackup(String... replicas) throws IOException {
-    PbftBackup backup =
-        new PbftBackup(List.of(replicas), List.of(new PbftBackup.Group("counter", 1, Bytes.EMPTY)));
-    Files.write(folder.resolve("other.backup"), backup.toBytes().toArray());
+    Bytes content =
+        new BinaryWriter(64)
+            .u8(1)
+            .texts(List.of(replicas))
+            .list(List.of("counter"), (name, out) -> out.text(name).i64(1).bytes(Bytes.EMPTY))
+            .done();
+    Bytes file = new BinaryWriter(64).append(Digests.of(content)).append(content).done();
+    Files.write(folder.resolve("other.backup"), file.toArray());
   }
 
   private TestNode start(String list) throws IOException {

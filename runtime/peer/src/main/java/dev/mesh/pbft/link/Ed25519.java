@@ -3,6 +3,7 @@ package dev.mesh.pbft.link;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.pbft.message.PublicKeys;
 import dev.mesh.protocols.pbft.message.Signatures;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -39,7 +40,7 @@ public final class Ed25519 implements Signatures {
   private final PeerId self;
   private final Provider provider;
   private final PrivateKey privateKey;
-  private final Map<PeerId, PublicKey> publicKeys = new HashMap<>();
+  private final Map<PeerId, PublicKey> publicKeys;
 
   /**
    * A direct-mapped cache of verified signatures. Its entries are immutable, so the cache needs no
@@ -61,13 +62,10 @@ public final class Ed25519 implements Signatures {
       KeyFactory factory = KeyFactory.getInstance(SigningKey.ALGORITHM, provider);
       this.privateKey =
           factory.generatePrivate(new PKCS8EncodedKeySpec(key.privateKey().toArray()));
-      for (TrustList.Participant it : list.participants().values()) {
-        publicKeys.put(
-            it.name(), factory.generatePublic(new X509EncodedKeySpec(SigningKey.toX509(it.key()))));
-      }
     } catch (GeneralSecurityException e) {
       throw new IllegalArgumentException("a key is invalid: " + Failures.describe(e), e);
     }
+    this.publicKeys = decodeKeys(list, provider);
     Bytes probe = Bytes.utf8("probe");
     if (!isValid(self, probe, sign(probe))) {
       throw new IllegalArgumentException(
@@ -75,6 +73,32 @@ public final class Ed25519 implements Signatures {
               .formatted(
                   TrustList.line(self.value(), "HOST:PORT", key.publicKey()), SigningKey.FILE));
     }
+  }
+
+  /**
+   * Returns a list's keys, for checking a few signatures without a private key.
+   *
+   * @throws IllegalArgumentException if a key is invalid
+   */
+  public static PublicKeys publicKeysOf(TrustList list) {
+    Provider jdk = jdkProvider();
+    Map<PeerId, PublicKey> keys = decodeKeys(list, jdk);
+    return (signer, content, signature) ->
+        keys.containsKey(signer) && verify(jdk, keys.get(signer), content, signature.toArray());
+  }
+
+  private static Map<PeerId, PublicKey> decodeKeys(TrustList list, Provider provider) {
+    Map<PeerId, PublicKey> keys = new HashMap<>();
+    try {
+      KeyFactory factory = KeyFactory.getInstance(SigningKey.ALGORITHM, provider);
+      for (TrustList.Participant it : list.participants().values()) {
+        keys.put(
+            it.name(), factory.generatePublic(new X509EncodedKeySpec(SigningKey.toX509(it.key()))));
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("a key is invalid: " + Failures.describe(e), e);
+    }
+    return keys;
   }
 
   private static Provider fastestProvider() {
@@ -120,14 +144,15 @@ public final class Ed25519 implements Signatures {
     byte[] copy = signature.toArray(); // the cache must not keep the whole message
     Genuine claimed = new Genuine(signer, content, Bytes.wrap(copy));
     int place = Math.floorMod(signature.hashCode(), REMEMBERED);
-    if (claimed.equals(remembered[place]) || verify(publicKeys.get(signer), content, copy)) {
+    if (claimed.equals(remembered[place])
+        || verify(provider, publicKeys.get(signer), content, copy)) {
       remembered[place] = claimed;
       return true;
     }
     return false;
   }
 
-  private boolean verify(PublicKey key, Bytes content, byte[] signature) {
+  private static boolean verify(Provider provider, PublicKey key, Bytes content, byte[] signature) {
     try {
       Signature verifier = Signature.getInstance(SigningKey.ALGORITHM, provider);
       verifier.initVerify(key);

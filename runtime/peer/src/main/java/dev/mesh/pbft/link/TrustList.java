@@ -10,12 +10,14 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The participants of pBFT. The file has a line {@code NAME HOST:PORT KEY} for each replica, and a
@@ -23,10 +25,18 @@ import java.util.regex.Pattern;
  *
  * @param backup the file in the line {@code restore: FILE}, if there is one; the groups start from
  *     the states in that file
+ * @param signedBy the file in the line {@code signed-by: FILE}, if there is one; that file is the
+ *     old trust list, whose replicas must have signed the backup
  */
-public record TrustList(SortedMap<PeerId, Participant> participants, Optional<String> backup) {
+public record TrustList(
+    SortedMap<PeerId, Participant> participants,
+    Optional<String> backup,
+    Optional<String> signedBy) {
   /** The beginning of the line that names a backup. */
   public static final String RESTORE = "restore:";
+
+  /** The beginning of the line that names the trust list from the time of the backup. */
+  public static final String SIGNED_BY = "signed-by:";
 
   /** The word that replaces the address in the line of a participant that holds no replica. */
   public static final String CLIENT = "client";
@@ -64,6 +74,13 @@ public record TrustList(SortedMap<PeerId, Participant> participants, Optional<St
           Bytes.wrap(Base64.getDecoder().decode(parts.group(4))));
     }
 
+    String toLine() {
+      return line(
+          name.value(),
+          address.map(it -> it.getHostString() + ":" + it.getPort()).orElse(CLIENT),
+          key);
+    }
+
     /** Returns the name, role and key, which must never change. The address may change. */
     String identity() {
       return line(name.value(), address.isPresent() ? "replica" : CLIENT, key);
@@ -85,19 +102,29 @@ public record TrustList(SortedMap<PeerId, Participant> participants, Optional<St
             .map(it -> it.replaceFirst("#.*", "").strip())
             .filter(it -> !it.isEmpty())
             .toList();
-    List<String> restoreLines = lines.stream().filter(it -> it.startsWith(RESTORE)).toList();
-    List<String> participantLines = lines.stream().filter(it -> !it.startsWith(RESTORE)).toList();
-    TrustList list = new TrustList(parseParticipants(participantLines), parseBackup(restoreLines));
+    List<String> participantLines =
+        lines.stream().filter(it -> !it.startsWith(RESTORE) && !it.startsWith(SIGNED_BY)).toList();
+    TrustList list =
+        new TrustList(
+            parseParticipants(participantLines),
+            parseFile(lines, RESTORE, "backups"),
+            parseFile(lines, SIGNED_BY, "lists"));
     ReplicaSet.checkSize(list.replicas().size());
+    if (list.signedBy.isPresent() && list.backup.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the list has a line '%s', but no line '%s'; name the backup, too"
+              .formatted(SIGNED_BY, RESTORE));
+    }
     return list;
   }
 
-  private static Optional<String> parseBackup(List<String> lines) {
+  private static Optional<String> parseFile(List<String> all, String prefix, String what) {
+    List<String> lines = all.stream().filter(it -> it.startsWith(prefix)).toList();
     if (lines.size() > 1) {
       throw new IllegalArgumentException(
-          "the lines %s name several backups; keep one".formatted(lines));
+          "the lines %s name several %s; keep one".formatted(lines, what));
     }
-    return lines.stream().findFirst().map(line -> line.substring(RESTORE.length()).strip());
+    return lines.stream().findFirst().map(line -> line.substring(prefix.length()).strip());
   }
 
   private static SortedMap<PeerId, Participant> parseParticipants(List<String> lines) {
@@ -123,6 +150,16 @@ public record TrustList(SortedMap<PeerId, Participant> participants, Optional<St
         .filter(it -> it.address().isPresent())
         .map(Participant::name)
         .toList();
+  }
+
+  public Map<PeerId, Bytes> replicaKeys() {
+    return replicas().stream()
+        .collect(Collectors.toMap(name -> name, name -> participants.get(name).key()));
+  }
+
+  /** Returns the lines of the replicas, which make a valid list by themselves. */
+  public List<String> replicaLines() {
+    return replicas().stream().map(name -> participants.get(name).toLine()).toList();
   }
 
   /**
