@@ -89,8 +89,8 @@ public final class RestoreCommand implements Callable<Integer> {
     pbft.ifPresent(
         file ->
             console.report(
-                "mesh: to restore the pBFT groups, copy %s beside each participant's new trust list, and add the line '%s %s' to the list"
-                    .formatted(file, TrustList.RESTORE, file.getFileName())));
+                "mesh: to restore the pBFT groups, copy %s and the old trust list beside each participant's new list, and add the lines '%s %s' and '%s OLD-LIST' to the new list"
+                    .formatted(file, TrustList.RESTORE, file.getFileName(), TrustList.SIGNED_BY)));
     console.report(
         "mesh: versions of the shared memory from after the backup will repeat, and access tokens revoked since then are valid again");
   }
