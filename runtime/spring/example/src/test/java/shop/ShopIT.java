@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -84,7 +85,7 @@ class ShopIT {
       patiently()
           .failFast("see " + instance.logFile(), () -> !instance.process().isAlive())
           .until(
-              () -> call(instance.webPort(), "/actuator/health", null),
+              () -> call(instance.webPort(), "/actuator/health/readiness", null),
               body -> body.contains("\"mesh\":{\"status\":\"UP\"}"));
     }
   }
@@ -102,7 +103,7 @@ class ShopIT {
         \r
         """
             .formatted(body.length());
-    try (Socket socket = new Socket("127.0.0.1", instance.webPort())) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), instance.webPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       var answer = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
       socket.getOutputStream().write(head.getBytes(UTF_8));

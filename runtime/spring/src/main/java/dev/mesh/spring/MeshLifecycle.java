@@ -29,7 +29,7 @@ final class MeshLifecycle implements SmartLifecycle {
   private final ActorSystem<?> system;
   final Mesh mesh;
   private volatile boolean isRunning;
-  private volatile boolean isBroken;
+  private volatile String whyBroken = "";
   private volatile boolean hasLeft;
 
   MeshLifecycle(ConfigurableApplicationContext context) {
@@ -77,19 +77,21 @@ final class MeshLifecycle implements SmartLifecycle {
 
   private void onBroken(Object reason) {
     if (isRunning) {
-      isBroken = true;
-      LOG.error("The peer {} cannot go on; restart the application: {}", mesh.self(), reason);
+      whyBroken = reason.toString();
+      LOG.error("The peer {} cannot go on; restart the application: {}", mesh.self(), whyBroken);
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
     }
   }
 
   String status() {
     boolean isUp = isRunning && !hasLeft && mesh.mode() == PeerMode.NORMAL;
-    return isBroken ? "DOWN" : isUp ? "UP" : "OUT_OF_SERVICE";
+    return !whyBroken.isEmpty() ? "DOWN" : isUp ? "UP" : "OUT_OF_SERVICE";
   }
 
   Map<String, String> details() {
-    return Map.of("peer", mesh.self().value(), "mode", mesh.mode().text());
+    return whyBroken.isEmpty()
+        ? Map.of("peer", mesh.self().value(), "mode", mesh.mode().text())
+        : Map.of("peer", mesh.self().value(), "reason", whyBroken);
   }
 
   /** Stops after the web server and message listeners, and before executors and connections. */
