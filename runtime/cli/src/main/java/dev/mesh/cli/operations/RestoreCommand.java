@@ -92,6 +92,6 @@ public final class RestoreCommand implements Callable<Integer> {
                 "mesh: to restore the pBFT groups, copy %s and the old trust list beside each participant's new list, and add the lines '%s %s' and '%s OLD-LIST' to the new list"
                     .formatted(file, TrustList.RESTORE, file.getFileName(), TrustList.SIGNED_BY)));
     console.report(
-        "mesh: versions of the shared memory from after the backup will repeat, and access tokens revoked since then are valid again");
+        "mesh: access tokens and keys that were revoked after the backup are valid again; revoke them again");
   }
 }
