@@ -3,6 +3,7 @@ package dev.mesh;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.task.Task;
@@ -10,6 +11,7 @@ import dev.mesh.task.TaskResult;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -96,6 +98,7 @@ class GracefulStopTest {
     startWithRunningTask("200ms");
     mesh.system().terminate();
     mesh.system().getWhenTerminated().toCompletableFuture().get();
+    assertThrows(ExecutionException.class, running::get);
   }
 
   @Test
@@ -103,5 +106,6 @@ class GracefulStopTest {
     startWithRunningTask(LONG_GRACE);
     CoordinatedShutdown.get(mesh.system()).runAll(CoordinatedShutdown.clusterDowningReason());
     mesh.system().getWhenTerminated().toCompletableFuture().get();
+    assertThrows(ExecutionException.class, running::get);
   }
 }

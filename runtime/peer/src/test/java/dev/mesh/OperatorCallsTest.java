@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.OperatorException.Reason;
 import dev.mesh.protocols.PeerId;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -36,7 +38,7 @@ class OperatorCallsTest {
   }
 
   @Test
-  void theStatusShowsADrainedPeerUntilThatIsUndone() throws InterruptedException {
+  void theStatusShowsADrainedPeerUntilThatIsUndone() {
     mesh.drain(mesh.self()).toCompletableFuture().join();
     MeshStatus drained = awaitState(MeshStatus.State.DRAINING);
     assertEquals(mesh.self(), drained.peers().get(0).id());
@@ -47,15 +49,12 @@ class OperatorCallsTest {
     awaitState(MeshStatus.State.ACTIVE);
   }
 
-  private static MeshStatus awaitState(MeshStatus.State state) throws InterruptedException {
-    while (true) {
-      MeshStatus status = mesh.status().toCompletableFuture().join();
-      MeshStatus.Member member = status.peers().get(0);
-      if (member.state() == state && member.isAnswering()) {
-        return status;
-      }
-      Thread.sleep(20);
-    }
+  private static MeshStatus awaitState(MeshStatus.State state) {
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> mesh.status().toCompletableFuture().join(),
+            it -> it.peers().get(0).state() == state && it.peers().get(0).isAnswering());
   }
 
   @Test
