@@ -65,6 +65,10 @@ public final class NumberedCommands {
 
   private final ClientSessions senders = new ClientSessions(MAX_SENDERS, MAX_ANSWERS);
 
+  public static boolean isNumbered(Bytes command) {
+    return !command.isEmpty() && (command.at(0) & 0xFF) == MARK;
+  }
+
   /**
    * Applies a command unless it is a copy, and returns its first answer or {@link #FORGOTTEN}. A
    * command without a number is always applied.
@@ -73,7 +77,7 @@ public final class NumberedCommands {
    * @param isKept says whether an answer is kept for copies. If not, a copy may be applied again
    */
   public Bytes apply(Bytes bytes, UnaryOperator<Bytes> machine, Predicate<Bytes> isKept) {
-    if (bytes.isEmpty() || (bytes.at(0) & 0xFF) != MARK) {
+    if (!isNumbered(bytes)) {
       return machine.apply(bytes);
     }
     Numbered numbered = BinaryReader.readWhole(bytes, Numbered::readFrom);

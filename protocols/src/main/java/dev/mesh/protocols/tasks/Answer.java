@@ -21,6 +21,9 @@ public sealed interface Answer {
   /** The ledger has accepted the task or the steps: they are on disk at a majority. */
   record Taken(long call) implements Answer {}
 
+  /** The {@link Call.Seal} is committed, so no copy of the call takes effect from now on. */
+  record Sealed(long call) implements Answer {}
+
   /**
    * A page of a task's history.
    *

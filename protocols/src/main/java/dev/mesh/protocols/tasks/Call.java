@@ -31,6 +31,19 @@ public sealed interface Call {
         || (this instanceof Claim claim && claim.waitMillis() > 0);
   }
 
+  /**
+   * Returns whether a late copy of this call could undo a later call, or succeed after a refusal.
+   * Such a call needs a {@link Seal} if it was sent more than once.
+   */
+  default boolean needsSeal() {
+    return this instanceof SetPaused
+        || this instanceof Retry
+        || this instanceof Cancel
+        || this instanceof CancelGroup
+        || this instanceof Assign
+        || this instanceof Signal;
+  }
+
   /** Returns whether a task in the answer has its payload. */
   default boolean withPayload() {
     return false;
@@ -162,6 +175,9 @@ public sealed interface Call {
    * @param paused whether the kind is paused from now on
    */
   record SetPaused(long number, String kind, boolean paused) implements Call {}
+
+  /** Makes this leader and all later ones drop the copies of the caller's call with this number. */
+  record Seal(long number) implements Call {}
 
   /** Asks for the paused kinds. */
   record GetPaused(long number) implements Call {}

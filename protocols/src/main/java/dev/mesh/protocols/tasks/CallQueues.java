@@ -65,8 +65,9 @@ public final class CallQueues {
   }
 
   /** Processes an answer of a ledger. */
-  public void answered(int ledger, Answer answer, long now) {
-    boolean isFinal = ledgers.get(ledger).answered(answer, now);
+  public void answered(int ledger, Answer received, long now) {
+    Answer answer = ledgers.get(ledger).forCaller(received);
+    boolean isFinal = ledgers.get(ledger).answered(received, now);
     boolean isCheck = false;
     if (ledgers.size() > 1 && (isFinal || !(answer instanceof Answer.Refused))) {
       boolean exists = !(answer instanceof Answer.Refused it) || it.reason() == Reason.GONE;

@@ -20,6 +20,9 @@ import java.util.stream.Stream;
  * Until the call is answered or its caller gives up, it is repeated every {@value
  * #REPEAT_AFTER_MILLIS} ms and after each change of leader. A pure state machine, not thread-safe.
  * Times are milliseconds of a monotonic clock. {@link CallQueues} bounds the calls that wait.
+ *
+ * <p>A copy of a repeated call may arrive after the answer. If the call {@link Call#needsSeal}, its
+ * answer is therefore held back until the ledger has committed a {@link Call.Seal}.
  */
 public final class LedgerCalls {
   /**
@@ -60,6 +63,11 @@ public final class LedgerCalls {
 
     /** Whether the call counts as in flight. A call that waits for tasks does not count. */
     boolean inFlight;
+
+    boolean isRepeated;
+
+    /** The answer for the caller while the call is being sealed; null before. */
+    Answer held;
 
     Open(Call call, long at) {
       this.call = call;
@@ -149,9 +157,18 @@ public final class LedgerCalls {
   }
 
   /**
+   * Returns what the caller gets if this answer is final: the answer itself, or the one that was
+   * held back for a seal. Call this before {@link #answered}.
+   */
+  public Answer forCaller(Answer answer) {
+    Open open = answer instanceof Answer.Sealed ? sent.get(answer.call()) : null;
+    return open == null ? answer : open.held;
+  }
+
+  /**
    * Processes an answer.
    *
-   * @return whether this is the final answer, which the caller gets
+   * @return whether this is the final answer
    */
   public boolean answered(Answer answer, long now) {
     Open open = sent.get(answer.call());
@@ -159,6 +176,9 @@ public final class LedgerCalls {
       return false;
     } else if (open == null) {
       return false; // already answered, or the caller has given up
+    } else if (open.held != null && !(answer instanceof Answer.Sealed)) {
+      open.held = open.held instanceof Answer.Refused ? answer : open.held; // a copy may succeed
+      return false;
     } else if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
       forget(answer.call());
       refused.add(open.call, now);
@@ -173,9 +193,20 @@ public final class LedgerCalls {
     } else if (open.untilEnd && !isEnd(answer)) {
       taken(open);
       return false;
+    } else if (open.isRepeated && open.call.needsSeal()) {
+      seal(open, answer, now);
+      return false;
     }
     forget(answer.call());
     return true;
+  }
+
+  /** Replaces an answered call by its seal. */
+  private void seal(Open open, Answer answer, long now) {
+    bytesUnderWay -= bytesOf(open.call);
+    open.call = new Call.Seal(answer.call());
+    open.held = answer;
+    repeat(open, now);
   }
 
   /**
@@ -280,6 +311,7 @@ public final class LedgerCalls {
   private void repeat(Open open, long now) {
     open.call = open.call.afterWaiting(now - open.at);
     open.at = now;
+    open.isRepeated = true;
     toRepeat.add(open.call);
   }
 

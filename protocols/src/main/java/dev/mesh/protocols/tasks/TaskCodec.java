@@ -49,6 +49,7 @@ public final class TaskCodec {
   private static final int GET_COUNTS = 17;
   private static final int DELIVER = 18;
   private static final int READ_STEPS = 19;
+  private static final int SEAL = 20;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -61,6 +62,7 @@ public final class TaskCodec {
   private static final int COUNTED = 9;
   private static final int DELIVERED = 10;
   private static final int HISTORY = 11;
+  private static final int SEALED = 12;
 
   private TaskCodec() {}
 
@@ -111,6 +113,8 @@ public final class TaskCodec {
       out.u8(PROGRESS).i64(it.number()).text(it.id()).i64(it.token()).optionalText(it.progress());
     } else if (call instanceof Call.Finish it) {
       write(it.result(), out.u8(FINISH).i64(it.number()));
+    } else if (call instanceof Call.Seal it) {
+      out.u8(SEAL).i64(it.number());
     }
   }
 
@@ -130,6 +134,7 @@ public final class TaskCodec {
       case GET_COUNTS -> new Call.GetCounts(number, in.text());
       case DELIVER -> new Call.Deliver(number, Letter.Batch.readFrom(in));
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
+      case SEAL -> new Call.Seal(number);
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
       case SIGNAL -> new Call.Signal(number, in.text(), in.text(), in.optionalText(), in.bytes());
@@ -189,6 +194,8 @@ public final class TaskCodec {
       it.group().writeTo(out.u8(FOUND_GROUP).i64(it.call()));
     } else if (answer instanceof Answer.Refused it) {
       out.u8(REFUSED).i64(it.call()).constant(it.reason()).text(it.message());
+    } else if (answer instanceof Answer.Sealed it) {
+      out.u8(SEALED).i64(it.call());
     }
   }
 
@@ -212,6 +219,7 @@ public final class TaskCodec {
           new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
       case COUNTED -> QueryCodec.readCounted(call, in);
       case DELIVERED -> new Answer.Delivered(call, in.i64());
+      case SEALED -> new Answer.Sealed(call);
       case PAUSED -> new Answer.Paused(call, in.texts());
       case HISTORY -> new Answer.History(call, in.list(Steps.Step::readFrom), in.flag());
       default -> throw unknown("answer", code);

@@ -33,6 +33,14 @@ class TaskCodecTest {
   }
 
   @Test
+  void keepsASealAndItsAnswer() {
+    assertEquals(new Call.Seal(7), TaskCodec.readCall(new BinaryReader(write(new Call.Seal(7)))));
+    BinaryWriter out = new BinaryWriter(64);
+    TaskCodec.write(new Answer.Sealed(7), out);
+    assertEquals(new Answer.Sealed(7), TaskCodec.readAnswer(new BinaryReader(out.done())));
+  }
+
+  @Test
   void writesCapabilitiesInTheFormThatEarlierReleasesRead() {
     BinaryWriter released =
         new BinaryWriter(64)

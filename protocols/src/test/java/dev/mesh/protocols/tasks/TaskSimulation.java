@@ -278,7 +278,8 @@ final class TaskSimulation {
     flush(peer);
   }
 
-  private void receive(SimulatedPeer peer, SimulatedLedger ledger, Answer answer) {
+  private void receive(SimulatedPeer peer, SimulatedLedger ledger, Answer received) {
+    Answer answer = peer.of(ledger).calls.forCaller(received);
     if (answer instanceof Answer.Delivered delivered) {
       Desk sender = peer.of(ledgers.get((int) answer.call())).desk;
       if (sender != null) {
@@ -286,7 +287,7 @@ final class TaskSimulation {
       }
       return;
     }
-    boolean isFinal = peer.of(ledger).calls.answered(answer, events.now());
+    boolean isFinal = peer.of(ledger).calls.answered(received, events.now());
     if (isFinal && answer instanceof Answer.Claimed claimed) {
       for (AwardedTask award : claimed.tasks()) {
         AwardId run = new AwardId(award.id(), award.token());

@@ -24,7 +24,7 @@ public final class DirectoryClient {
    */
   public CompletionStage<DirectoryAnswer> propose(DirectoryCommand command) {
     return logs.log()
-        .propose(GroupId.META, command.encode())
+        .propose(GroupId.META, command.toProposal())
         .thenApply(applied -> DirectoryAnswer.decode(applied.answer()));
   }
 

@@ -10,13 +10,16 @@ import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.FeatureLevels;
+import dev.mesh.protocols.raft.NumberedCommands;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * A change of the directory, answered by group 0 with a {@link DirectoryAnswer}. Any command may be
- * committed more than once: a repetition changes nothing and is reported as successful.
+ * committed more than once: a repetition changes nothing and is reported as successful. A late copy
+ * of an operator's command could undo a later command, so {@link #toProposal} numbers those.
  *
  * <p>Encoded as format version (1 byte), kind (1 byte) and the fields in order.
  */
@@ -31,6 +34,15 @@ public sealed interface DirectoryCommand {
     BinaryWriter out = new BinaryWriter(256).u8(FORMAT);
     writeTo(out);
     return out.done();
+  }
+
+  /** Returns the bytes to propose. Call this once for each command, and not for each attempt. */
+  default Bytes toProposal() {
+    if (this instanceof Drain || this instanceof HoldLevel || this instanceof Leave) {
+      NumberedCommands.Sender sender = new NumberedCommands.Sender(UUID.randomUUID().toString());
+      return sender.wrap(sender.begin(), encode());
+    }
+    return encode();
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.raft.NumberedCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -16,23 +17,25 @@ import java.util.function.Consumer;
 /**
  * The state machine of group 0. It holds the {@link Directory} of the mesh in memory and stores it
  * as one value. {@link DirectoryRules} says what each {@link DirectoryCommand} changes; a {@link
- * DirectoryQuery} reads the directory.
+ * DirectoryQuery} reads the directory. A second value has the {@link NumberedCommands}.
  */
 public final class DirectoryMachine extends StoredMachine {
   /** The format version of the stored value. */
   static final int FORMAT = 1;
 
   private static final byte[] DIRECTORY = {1};
+  private static final byte[] NUMBERED = {2};
 
   private final GroupStore store;
   private final Consumer<Directory> onChange;
   private volatile Directory directory;
+  private volatile NumberedCommands numbered;
 
   private DirectoryMachine(GroupStore store, Consumer<Directory> onChange) {
     super(store);
     this.store = store;
     this.onChange = onChange;
-    this.directory = load();
+    load();
   }
 
   /**
@@ -55,19 +58,31 @@ public final class DirectoryMachine extends StoredMachine {
 
   @Override
   protected List<Bytes> applyAndCommit(long index, List<Bytes> commands) {
-    Directory next = directory;
+    Batch batch = new Batch();
     List<Bytes> answers = new ArrayList<>(commands.size());
     for (Bytes command : commands) {
-      DirectoryRules.Outcome outcome = DirectoryRules.apply(DirectoryCommand.decode(command), next);
-      next = outcome.directory();
-      answers.add(outcome.answer().encode());
+      answers.add(numbered.apply(command, batch::apply, answer -> true));
     }
-    commit(index, next);
+    GroupChanges changes = store.changes();
+    if (commands.stream().anyMatch(NumberedCommands::isNumbered)) {
+      changes.put(NUMBERED, numbered.toBytes());
+    }
+    commit(index, batch.next, changes);
     return answers;
   }
 
-  private void commit(long index, Directory next) {
-    GroupChanges changes = store.changes();
+  /** The directory while the commands of one log entry change it. */
+  private final class Batch {
+    private Directory next = directory;
+
+    Bytes apply(Bytes command) {
+      DirectoryRules.Outcome outcome = DirectoryRules.apply(DirectoryCommand.decode(command), next);
+      next = outcome.directory();
+      return outcome.answer().encode();
+    }
+  }
+
+  private void commit(long index, Directory next, GroupChanges changes) {
     boolean changed = next.version() > directory.version();
     if (changed) {
       changes.put(DIRECTORY, next.toBytes());
@@ -91,14 +106,16 @@ public final class DirectoryMachine extends StoredMachine {
         switched ->
             switched.thenApply(
                 index -> {
-                  directory = load();
+                  load();
                   onChange.accept(directory);
                   return index;
                 }));
   }
 
-  private Directory load() {
+  private void load() {
+    Bytes senders = store.get(NUMBERED);
+    numbered = senders == null ? new NumberedCommands() : NumberedCommands.fromBytes(senders);
     Bytes stored = store.get(DIRECTORY);
-    return stored == null ? Directory.EMPTY : Directory.fromBytes(stored);
+    directory = stored == null ? Directory.EMPTY : Directory.fromBytes(stored);
   }
 }

@@ -357,6 +357,32 @@ class DirectoryMachineTest {
     }
   }
 
+  @Test
+  void lateCopiesDoNotUndoLaterCommandsAlsoAfterASnapshot() {
+    apply(foundMesh(A, B, C));
+    List<Bytes> copies =
+        List.of(
+            new DirectoryCommand.Drain(A, true).toProposal(),
+            new DirectoryCommand.HoldLevel(true).toProposal());
+    List<Bytes> answers = machine.apply(2, copies);
+    assertEquals(PeerStatus.DRAINING, machine.directory().peers().get(A).state());
+    machine.apply(
+        3,
+        List.of(
+            new DirectoryCommand.Drain(A, false).toProposal(),
+            new DirectoryCommand.HoldLevel(false).toProposal()));
+    Directory undone = machine.directory();
+    assertEquals(PeerStatus.ACTIVE, undone.peers().get(A).state());
+    try (Store there = Store.open(folder.resolve("there"), StoreFixtures.settings())) {
+      DirectoryMachine other = open(there);
+      install(other);
+      for (DirectoryMachine replica : List.of(machine, other)) {
+        assertEquals(answers, replica.apply(4, copies));
+        assertEquals(undone, replica.directory());
+      }
+    }
+  }
+
   /** Sends the state chunk by chunk. The query first waits until everything applied is written. */
   private void install(DirectoryMachine other) {
     SnapshotWriter writer = other.beginInstall();

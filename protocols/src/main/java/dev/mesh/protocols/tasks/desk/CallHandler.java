@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
@@ -27,6 +28,9 @@ final class CallHandler {
   private final Timers overdue = new Timers();
   private final Claims claims;
   private final WorkflowCalls workflows;
+
+  /** The calls whose seals are not committed yet. */
+  private final Set<String> sealing = new HashSet<>();
 
   CallHandler(Desk desk, LedgerState state, Desk.Parts parts) {
     this.desk = desk;
@@ -72,6 +76,35 @@ final class CallHandler {
   }
 
   void receive(PeerId caller, Call call) {
+    if (call instanceof Call.Seal it) {
+      seal(caller, it);
+    } else if (!call.needsSeal() || !isSealed(nameOf(caller, call))) {
+      handle(caller, call);
+    }
+  }
+
+  private static String nameOf(PeerId caller, Call call) {
+    return caller.value() + "/" + call.number();
+  }
+
+  private boolean isSealed(String call) {
+    return sealing.contains(call) || state.isSealed(call);
+  }
+
+  /** Seals a call. Its caller has an answer already, so later copies get none. */
+  private void seal(PeerId caller, Call.Seal call) {
+    String name = nameOf(caller, call);
+    sealing.add(name);
+    Draft draft = desk.draft();
+    draft.entry.seal(name);
+    draft.then(
+        verdict -> {
+          sealing.remove(name);
+          replies.answer(caller, new Answer.Sealed(call.number()));
+        });
+  }
+
+  private void handle(PeerId caller, Call call) {
     if (call instanceof Call.Submit it) {
       submissions.submit(caller, it);
     } else if (call instanceof Call.Get it) {

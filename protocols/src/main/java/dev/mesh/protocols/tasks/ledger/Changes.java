@@ -106,6 +106,9 @@ public interface Changes {
   /** Pauses or resumes a kind of task. */
   Verdict pause(String kind, boolean paused);
 
+  /** Records that the copies of a call must be dropped. */
+  Verdict seal(String call);
+
   /** Makes all later fencing tokens higher than {@code floor}, after a restore. */
   Verdict raiseTokens(long floor);
 

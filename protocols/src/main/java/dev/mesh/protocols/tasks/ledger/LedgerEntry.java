@@ -50,6 +50,7 @@ public final class LedgerEntry {
   private static final int CONTINUE = 25;
   private static final int PASS_ON = 26;
   private static final int OFFER_AGAIN = 27;
+  private static final int SEAL = 28;
 
   /** The first byte of a stamped entry. An unstamped one begins with its time, and so with 0. */
   private static final int STAMPED = 1;
@@ -223,6 +224,10 @@ public final class LedgerEntry {
     begin(PAUSE, kind, 0).u8(paused ? 1 : 0);
   }
 
+  public void seal(String call) {
+    begin(SEAL, call, 0);
+  }
+
   public void raiseTokens(long floor) {
     begin(RAISE_TOKENS, "", 0).i64(floor);
   }
@@ -322,6 +327,7 @@ public final class LedgerEntry {
       case FORGET -> to.forget(in.i32(), in.i32());
       case END_PAGE -> to.endPage(in.i32());
       case PAUSE -> to.pause(id, in.flag());
+      case SEAL -> to.seal(id);
       case RAISE_TOKENS -> to.raiseTokens(in.i64());
       default ->
           throw new UnreadableCommandException(

@@ -359,6 +359,12 @@ final class LedgerRules implements Changes {
   }
 
   @Override
+  public Verdict seal(String call) {
+    state.seals.add(call);
+    return Verdict.DONE;
+  }
+
+  @Override
   public Verdict raiseTokens(long floor) {
     state.token = Math.max(state.token, floor);
     return Verdict.DONE;

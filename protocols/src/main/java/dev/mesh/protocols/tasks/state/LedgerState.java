@@ -60,6 +60,7 @@ public final class LedgerState {
   final TaskGroups groups;
   final Failures failures;
   final Mail mail;
+  final Seals seals;
   final Limits limits;
   final Dependencies dependencies;
   final Workflows workflows;
@@ -82,6 +83,7 @@ public final class LedgerState {
     groups = new TaskGroups(rows, ended);
     failures = new Failures(rows);
     mail = new Mail(rows, entry);
+    seals = new Seals(rows);
     limits = new Limits(rows, entry, lines, mail);
     dependencies = new Dependencies(this);
     workflows = new Workflows(this);
@@ -237,6 +239,11 @@ public final class LedgerState {
     return paused.contains(kind);
   }
 
+  /** Returns whether {@link Changes#seal} has recently recorded this call. */
+  public boolean isSealed(String call) {
+    return seals.contains(call);
+  }
+
   public EndedTasks ended() {
     return ended;
   }
@@ -307,6 +314,7 @@ public final class LedgerState {
     tasks.store();
     kinds.store(rows);
     mail.store();
+    seals.store();
     limits.store();
     BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);
     out.i64(entry.wall()).i64(entry.steady()).u8(entry.ledger.number()).u8(entry.ledger.count());

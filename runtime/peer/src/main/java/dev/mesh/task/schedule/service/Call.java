@@ -9,6 +9,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 sealed interface Call extends ScheduleShard.Command, WireMessage {
   ActorRef<Reply> replyTo();
 
+  default boolean isRead() {
+    return this instanceof Read || this instanceof ReadPage;
+  }
+
   record Put(String name, Definition definition, ActorRef<Reply> replyTo) implements Call {}
 
   record Remove(String name, ActorRef<Reply> replyTo) implements Call {}

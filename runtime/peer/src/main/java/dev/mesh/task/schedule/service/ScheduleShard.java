@@ -39,8 +39,10 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * The event-sourced actor that keeps one {@link ScheduleTable} in the replicated journal, and runs
  * its schedules. It stops at any failure, and its {@link ScheduleHost} starts a new one.
  *
- * <p>Two instances may overlap. The journal fences the writes of the older one. An answer without a
- * write is sent only after the journal has confirmed that this instance knows every event.
+ * <p>Two instances may overlap. The journal fences the writes of the older one. A read is answered
+ * only after the journal has confirmed that this instance knows every event. Every other call is
+ * written, even if it has no events: such calls take effect in the order of their arrival, and an
+ * earlier copy at another instance is fenced. So a late copy cannot undo a later call.
  */
 final class ScheduleShard
     extends EventSourcedBehavior<ScheduleShard.Command, List<Event>, ScheduleTable> {
@@ -153,7 +155,7 @@ final class ScheduleShard
       ScheduleTable table, Call call, boolean isConfirmed) {
     Answers.Answer answer = Answers.to(call, table, peer.readClock());
     Runnable reply = () -> call.replyTo().tell(answer.reply().get());
-    if (!answer.events().isEmpty()) {
+    if (!call.isRead()) {
       return Effect().persist(answer.events()).thenRun(reply::run).thenRun(this::queueTick);
     } else if (isConfirmed) {
       return Effect().none().thenRun(reply::run);

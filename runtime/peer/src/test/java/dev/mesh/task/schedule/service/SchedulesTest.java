@@ -37,6 +37,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -102,7 +104,7 @@ class SchedulesTest {
   }
 
   /** Starts another instance of a shard, as a stand-in does. */
-  private static void overlap(int shard, Tasks tasks) {
+  private static ActorRef<ScheduleShard.Command> overlap(int shard, Tasks tasks) {
     Environment peer =
         new Environment(
             tasks,
@@ -112,8 +114,23 @@ class SchedulesTest {
             1024,
             MeshClock.get(mesh.system()),
             new SteadyClock());
-    mesh.system()
-        .systemActorOf(ScheduleShard.create(shard, peer, () -> {}), "other", Props.empty());
+    return mesh.system()
+        .systemActorOf(ScheduleShard.create(shard, peer, () -> {}), "other" + shard, Props.empty());
+  }
+
+  @Test
+  void theCopyOfAPauseDoesNotUndoTheResumeBehindIt() {
+    String name = nameIn(5, "copy", 0);
+    join(schedules.put(yearly(name, Task.of("echo"))));
+    join(schedules.pause(name));
+    ActorRef<ScheduleShard.Command> shard = overlap(5, mesh.tasks());
+    TestProbe<Reply> replies = TestProbe.create(mesh.system());
+    shard.tell(new Call.Pause(name, true, replies.ref()));
+    shard.tell(new Call.Pause(name, false, replies.ref()));
+    replies.receiveSeveralMessages(2, TIMEOUT);
+    shard.tell(new Call.Read(name, replies.ref()));
+    Reply.Found found = replies.expectMessageClass(Reply.Found.class, TIMEOUT);
+    assertFalse(found.schedule().orElseThrow().paused());
   }
 
   @Test
