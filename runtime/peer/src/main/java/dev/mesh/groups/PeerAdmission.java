@@ -4,7 +4,11 @@ import dev.mesh.libraries.RepeatedWarnings;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.discovery.FoundedMesh;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +27,10 @@ public final class PeerAdmission {
 
   private final PeerId self;
   private final FoundedMesh mesh;
-  private final RepeatedWarnings warnings = new RepeatedWarnings();
+  private final Consumer<String> warnings;
+
+  /** The stamp with which each peer's last stream was refused, until the peer is admitted. */
+  private final Map<PeerId, Long> refusedStamps = new ConcurrentHashMap<>();
 
   private volatile long stamp;
   private volatile Directory directory;
@@ -35,10 +42,20 @@ public final class PeerAdmission {
    * @param directory the latest directory that this peer knows
    */
   public PeerAdmission(PeerId self, FoundedMesh mesh, long stamp, Directory directory) {
+    this(self, mesh, stamp, directory, toLog(new RepeatedWarnings()));
+  }
+
+  PeerAdmission(
+      PeerId self, FoundedMesh mesh, long stamp, Directory directory, Consumer<String> warnings) {
+    this.warnings = warnings;
     this.self = self;
     this.mesh = mesh;
     this.stamp = stamp;
     updateDirectory(directory);
+  }
+
+  private static Consumer<String> toLog(RepeatedWarnings repeated) {
+    return text -> repeated.log(LOG, text);
   }
 
   /** Sets the new stamp of this peer's data folder, after it was written to disk. */
@@ -48,7 +65,10 @@ public final class PeerAdmission {
 
   public void updateDirectory(Directory latest) {
     directory = latest;
-    silenced = !isAdmitted(self, stamp);
+    refusedStamps.keySet().retainAll(latest.peers().keySet());
+    Optional<String> objection = latest.objection(self, stamp);
+    objection.ifPresent(why -> warn(self, why));
+    silenced = objection.isPresent();
   }
 
   FoundedMesh mesh() {
@@ -67,14 +87,24 @@ public final class PeerAdmission {
   /**
    * Returns whether a peer may take part.
    *
+   * <p>A stream's first frame can be overtaken by the record of the sender's next stamp, for
+   * example during a slow TLS handshake. A healthy sender then connects again with that stamp. So
+   * only a stamp that is refused twice shows an old copy, and is logged.
+   *
    * @param folderStamp the stamp of the peer's data folder
    */
   boolean isAdmitted(PeerId peer, long folderStamp) {
     Optional<String> objection = directory.objection(peer, folderStamp);
-    objection.ifPresent(
-        why ->
-            warnings.log(
-                LOG, "The replicas of %s take no part in decisions: %s".formatted(peer, why)));
+    if (objection.isEmpty()) {
+      refusedStamps.remove(peer);
+    } else if (!directory.peers().containsKey(peer)
+        || Objects.equals(refusedStamps.put(peer, folderStamp), folderStamp)) {
+      warn(peer, objection.get());
+    }
     return objection.isEmpty();
+  }
+
+  private void warn(PeerId peer, String why) {
+    warnings.accept("The replicas of %s take no part in decisions: %s".formatted(peer, why));
   }
 }
