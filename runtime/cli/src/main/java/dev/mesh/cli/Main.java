@@ -118,6 +118,8 @@ public final class Main implements Runnable {
     System.setProperty("picocli.disable.closures", "true");
     System.setProperty("picocli.converters.excludes", "java.sql.*");
     if (args.length > 0 && args[0].equals("up")) {
+      // By default, Java and Pekko each keep a name's old address for 30 s.
+      System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "10");
       Preloading.start();
     }
     PrintWriter err = new PrintWriter(System.err, true, UTF_8);

@@ -6,6 +6,7 @@ import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.discovery.Refusal;
 import dev.mesh.protocols.discovery.Refusals;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -25,7 +26,8 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * Tells this peer's {@link JoinTerms} to actor systems that call it by a wrong name, and publishes
  * such an {@link Introduction} of another peer for discovery. If the application joins the cluster,
- * discovery has not started yet; then this actor judges the answers of the seed nodes itself.
+ * discovery has not started yet; then this actor judges the answers of the seed nodes itself. Tells
+ * its child, the {@link ConnectionWatch}, of handshakes that have reached the wrong peer.
  */
 public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
   private static final Duration TICK = Duration.ofMillis(500);
@@ -39,7 +41,17 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
    * @param calledAs the host:port to which the handshake was addressed
    */
   public record Introduction(JoinTerms terms, String calledAs)
-      implements Command, WireMessage.ToAnyMesh {}
+      implements Command, WireMessage.ToAnyMesh {
+    /**
+     * Returns whether one of {@code peers} has answered in the place of another. Then a name is out
+     * of date, and the answer says nothing about the peer that was called.
+     *
+     * @param peers host:port of the seeds and the known peers
+     */
+    public boolean isFromOtherOf(Collection<String> peers) {
+      return !calledAs.equals(terms.address()) && peers.contains(terms.address());
+    }
+  }
 
   /** Asks for this peer's terms. */
   record Question(ActorRef<JoinTerms> replyTo) implements Command, WireMessage.ToAnyMesh {}
@@ -70,6 +82,7 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
   private final Refusals refusals;
   private final List<Address> seedNodes;
   private final List<String> otherSeeds;
+  private final Optional<ActorRef<ConnectionWatch.Command>> watch;
 
   public static Behavior<Command> create(Environment environment) {
     return Behaviors.setup(
@@ -86,6 +99,10 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
     this.refusals = new Refusals(environment.contactTimeout().toMillis());
     this.seedNodes = CollectionConverters.asJava(Cluster.get(system).settings().SeedNodes());
     this.otherSeeds = seedNodes.stream().map(JoinCheck::hostPort).filter(this::isOther).toList();
+    this.watch =
+        ArteryConnections.of(system)
+            .map(it -> ConnectionWatch.create(it, environment.contactTimeout()))
+            .map(it -> context.spawn(it, "connections"));
     system
         .eventStream()
         .tell(new EventStream.Subscribe<>(Misaddressed.class, context.getSelf().narrow()));
@@ -109,12 +126,21 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
   }
 
   private Behavior<Command> onMisaddressed(Misaddressed handshake) {
-    if (!handshake.caller().equals(system.address())) {
-      Introduction answer =
-          new Introduction(check.ownTerms(), JoinCheck.hostPort(handshake.called()));
+    Introduction answer =
+        new Introduction(check.ownTerms(), JoinCheck.hostPort(handshake.called()));
+    if (handshake.caller().equals(system.address())) {
+      checkConnection(answer);
+    } else {
       new PeerRefs(system).tellAt(handshake.caller(), PeerActor.JOIN, answer);
     }
     return this;
+  }
+
+  private void checkConnection(Introduction answer) {
+    String reached = answer.terms().address();
+    if (!reached.equals(answer.calledAs())) {
+      watch.ifPresent(it -> it.tell(new ConnectionWatch.Misdirected(answer.calledAs(), reached)));
+    }
   }
 
   private Behavior<Command> onQuestion(Question question) {
@@ -123,9 +149,10 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
   }
 
   private Behavior<Command> onIntroduction(Introduction answer) {
+    checkConnection(answer);
     if (check.joinsByDiscovery()) {
       system.eventStream().tell(new EventStream.Publish<>(answer));
-    } else if (otherSeeds.contains(answer.calledAs())) {
+    } else if (otherSeeds.contains(answer.calledAs()) && !answer.isFromOtherOf(otherSeeds)) {
       check
           .findRefusal(answer.terms(), answer.calledAs())
           .ifPresent(refusal -> refusals.add(refusal, nowMillis()));

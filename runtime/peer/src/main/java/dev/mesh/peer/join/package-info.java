@@ -4,6 +4,7 @@
  * peer joins; begin there. {@link dev.mesh.peer.join.JoinActor} exchanges terms with actor systems
  * that no hello reaches. {@link dev.mesh.peer.join.ClusterRefusal} explains a refusal by Pekko
  * itself. A launched witness takes {@link dev.mesh.peer.join.AdoptedSettings} from an application.
+ * {@link dev.mesh.peer.join.ConnectionWatch} replaces connections that lead to the wrong peer.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.peer.join;

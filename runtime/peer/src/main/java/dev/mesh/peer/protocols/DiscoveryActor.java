@@ -239,7 +239,12 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   }
 
   private Behavior<Command> onIntroduced(Introduced introduced) {
-    refuses(introduced.introduction().terms(), introduced.introduction().calledAs(), false);
+    JoinActor.Introduction answer = introduced.introduction();
+    List<String> peers = new ArrayList<>(settings.seeds());
+    discovery.contacts().forEach(contact -> peers.add(contact.address()));
+    if (!answer.isFromOtherOf(peers)) {
+      refuses(answer.terms(), answer.calledAs(), false);
+    }
     return this;
   }
 
