@@ -11,9 +11,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.io.Dns;
@@ -21,7 +23,6 @@ import org.apache.pekko.io.dns.AAAARecord;
 import org.apache.pekko.io.dns.ARecord;
 import org.apache.pekko.io.dns.DnsProtocol;
 import org.apache.pekko.io.dns.ResourceRecord;
-import org.apache.pekko.pattern.Patterns;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,16 +117,27 @@ final class ConnectionWatch extends AbstractBehavior<ConnectionWatch.Command> {
         .isPresent();
   }
 
+  /** Pekko's resolver answers the sender, so each look-up has a child that takes the answer. */
   private void lookUp(Address address) {
-    getContext()
-        .pipeToSelf(
-            Patterns.ask(
-                Dns.get(getContext().getSystem()).manager(),
-                DnsProtocol.resolve(address.getHost().orElseThrow()),
-                LOOKUP_TIMEOUT),
-            (answer, failure) ->
-                new LookedUp(
-                    address, answer instanceof DnsProtocol.Resolved it ? ips(it) : Set.of()));
+    ActorRef<Command> self = getContext().getSelf();
+    Behavior<Object> receiver =
+        Behaviors.withTimers(
+            timers -> {
+              timers.startSingleTimer(Tick.INSTANCE, LOOKUP_TIMEOUT);
+              return Behaviors.receiveMessage(
+                  answer -> {
+                    self.tell(
+                        new LookedUp(
+                            address,
+                            answer instanceof DnsProtocol.Resolved it ? ips(it) : Set.of()));
+                    return Behaviors.stopped();
+                  });
+            });
+    Dns.get(getContext().getSystem())
+        .manager()
+        .tell(
+            DnsProtocol.resolve(address.getHost().orElseThrow()),
+            Adapter.toClassic(getContext().spawnAnonymous(receiver)));
   }
 
   private static Set<InetAddress> ips(DnsProtocol.Resolved answer) {
