@@ -1,7 +1,6 @@
 package dev.mesh.task.builtin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.mesh.memory.Memory;
 import dev.mesh.persistence.Failures;
@@ -10,16 +9,11 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.service.ExecSettings;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.Reader;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -30,18 +24,10 @@ import java.util.function.Function;
  *
  * <p>{@link ExecSettings} limits the programs, their environment and their running time.
  *
- * <p>While the command runs, operators see the end of both output streams, and the latest line of
- * its standard output is the progress of the task.
- *
- * <p>The result is {@code {"exitCode", "stdout", "stderr", "truncated"}}. It has at most {@value
- * #MAX_OUTPUT} characters of each stream, or fewer if they do not fit into a result. An exit code
- * other than 0 is a failure. When the task is cancelled or expires, its process and all child
- * processes are killed.
+ * <p>{@link ExecOutput} makes the result. When the task is cancelled or expires, its process and
+ * all child processes are killed.
  */
 final class ExecKind implements TaskHandler {
-  static final int MAX_OUTPUT = 64 * 1024;
-
-  private static final int MAX_ERROR_TEXT = 500;
   private static final long PROGRESS_MILLIS = 250;
   private static final String PLACEHOLDER = "{}";
 
@@ -62,11 +48,12 @@ final class ExecKind implements TaskHandler {
   public CompletionStage<byte[]> handle(TaskContext context) throws Exception {
     JsonNode payload = Json.object(context.payload()).orElseGet(MissingNode::getInstance);
     List<String> command = command(context, payload);
+    ExecOutput output = new ExecOutput(context, payload.path("output"), maxResult, memory);
     if (!payload.has("file")) {
-      return run(context, command);
+      return run(output, command);
     }
     try (SentFile file = SentFile.fetch(payload.path("file"), memory)) {
-      return run(context, withFile(command, file.path().toString()));
+      return run(output, withFile(command, file.path().toString()));
     }
   }
 
@@ -79,24 +66,18 @@ final class ExecKind implements TaskHandler {
     return words;
   }
 
-  private CompletionStage<byte[]> run(TaskContext context, List<String> command) throws Exception {
+  private CompletionStage<byte[]> run(ExecOutput output, List<String> command) throws Exception {
     Process process = start(command);
     try {
       process.getOutputStream().close();
-      LatestLine latest = new LatestLine();
-      Consumer<String> print = context::print;
-      CompletableFuture<Output> stdout =
-          read(process.getInputStream(), print.andThen(latest::append));
-      CompletableFuture<Output> stderr = read(process.getErrorStream(), print);
-      if (!awaitExit(process, () -> latest.takeIfNew().ifPresent(context::progress))) {
+      output.read(process.getInputStream(), process.getErrorStream());
+      if (!awaitExit(process, output::reportProgress)) {
         throw new PermanentFailure(
             "'%s' was killed after %s; divide the work, or raise mesh.tasks.exec.timeout"
                 .formatted(command.get(0), settings.timeout()));
       }
-      int exitCode = process.exitValue();
       return CompletableFuture.completedFuture(
-          result(
-              command, exitCode, stdout.get(5, TimeUnit.SECONDS), stderr.get(5, TimeUnit.SECONDS)));
+          output.result(String.join(" ", command), process.exitValue(), false));
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
@@ -141,74 +122,6 @@ final class ExecKind implements TaskHandler {
     } catch (IOException e) {
       String why = Failures.describe(e).replaceAll("^.* error=\\d+, ", "");
       throw new PermanentFailure("cannot run '" + command.get(0) + "': " + why);
-    }
-  }
-
-  private byte[] result(List<String> command, int exitCode, Output stdout, Output stderr) {
-    if (exitCode != 0) {
-      String said = stderr.text.strip();
-      String brief =
-          said.length() <= MAX_ERROR_TEXT ? said : said.substring(0, MAX_ERROR_TEXT) + "...";
-      throw new IllegalStateException(
-          "'"
-              + String.join(" ", command)
-              + "' ended with exit code "
-              + exitCode
-              + (brief.isEmpty() ? "" : ": " + brief));
-    }
-    for (int max = MAX_OUTPUT; ; max /= 2) {
-      byte[] result = json(exitCode, stdout.atMost(max), stderr.atMost(max));
-      if (result.length <= maxResult || max == 0) {
-        return result;
-      }
-    }
-  }
-
-  private static byte[] json(int exitCode, Output stdout, Output stderr) {
-    return Json.bytes(
-        JsonNodeFactory.instance
-            .objectNode()
-            .put("exitCode", exitCode)
-            .put("stdout", stdout.text)
-            .put("stderr", stderr.text)
-            .put("truncated", stdout.truncated || stderr.truncated));
-  }
-
-  /**
-   * Reads a stream to its end, so that the process does not block, but keeps only the beginning.
-   *
-   * @param listener gets all text as it arrives
-   */
-  private static CompletableFuture<Output> read(InputStream stream, Consumer<String> listener) {
-    return CompletableFuture.supplyAsync(
-        () -> drain(stream, listener),
-        reading -> {
-          Thread reader = new Thread(reading, "mesh-exec-output");
-          reader.setDaemon(true);
-          reader.start();
-        });
-  }
-
-  private static Output drain(InputStream stream, Consumer<String> listener) {
-    StringBuilder kept = new StringBuilder();
-    boolean truncated = false;
-    char[] chunk = new char[8192];
-    try (Reader text = new InputStreamReader(stream, StandardCharsets.UTF_8)) {
-      for (int length = text.read(chunk); length >= 0; length = text.read(chunk)) {
-        int room = Math.min(length, MAX_OUTPUT - kept.length());
-        kept.append(chunk, 0, room);
-        truncated |= room < length;
-        listener.accept(new String(chunk, 0, length));
-      }
-    } catch (IOException e) {
-      truncated = true; // the process was killed
-    }
-    return new Output(kept.toString(), truncated);
-  }
-
-  private record Output(String text, boolean truncated) {
-    Output atMost(int length) {
-      return text.length() <= length ? this : new Output(text.substring(0, length), true);
     }
   }
 }

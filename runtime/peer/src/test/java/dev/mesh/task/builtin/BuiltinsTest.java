@@ -151,7 +151,7 @@ class BuiltinsTest {
         Json.MAPPER.readTree(
             run("exec", "{\"command\": [\"head\", \"-c\", \"200000\", \"/dev/zero\"]}"));
     int kept = result.get("stdout").asText().length();
-    assertTrue(kept > 0 && kept <= ExecKind.MAX_OUTPUT, "kept " + kept);
+    assertTrue(kept > 0 && kept <= ExecOutput.MAX_OUTPUT, "kept " + kept);
     assertTrue(result.get("truncated").asBoolean());
   }
 
