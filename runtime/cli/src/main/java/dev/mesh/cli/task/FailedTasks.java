@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /** Finds the failed tasks that the mesh still keeps. */
-final class FailedTasks {
+public final class FailedTasks {
   private static final int PAGE_SIZE = 500;
 
   private FailedTasks() {}
@@ -21,7 +21,7 @@ final class FailedTasks {
    *
    * @param group the task group to search; null to search all tasks
    */
-  static List<String> list(MeshClient client, String group, Predicate<JsonNode> matches) {
+  public static List<String> list(MeshClient client, String group, Predicate<JsonNode> matches) {
     String query =
         "/v1/tasks?status=failed&limit="
             + PAGE_SIZE

@@ -1,6 +1,6 @@
 /**
- * The commands for tasks, such as {@code mesh run} and {@code mesh submit}. Begin with {@link
- * dev.mesh.cli.task.RunCommand}, which runs many tasks through {@link dev.mesh.cli.client.Job}.
+ * The commands for tasks and schedules, such as {@code mesh submit} and {@code mesh retry}. Begin
+ * with {@link dev.mesh.cli.task.SubmitCommand}.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.cli.task;

@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;

@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;

@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.cli.run;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.cli.run;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.persistence.Failures;

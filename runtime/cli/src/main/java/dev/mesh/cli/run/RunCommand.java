@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -9,11 +9,11 @@ import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.OnSignal;
+import dev.mesh.cli.task.FailedTasks;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.http.json.ExtraFields;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -28,7 +28,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
@@ -54,19 +53,7 @@ import picocli.CommandLine.Spec;
 public final class RunCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
-
-  @Option(
-      names = "--each",
-      paramLabel = "GLOB",
-      description = "Run the command for each matching file, such as 'logs/**.gz'.")
-  private String each;
-
-  @Option(
-      names = "--send",
-      description =
-          "With --each: send each file (up to 64 MiB) with its task. Use this if the peers cannot read the files. The command"
-              + " gets the path of a temporary copy.")
-  private boolean send;
+  @Mixin private InputOptions inputOptions;
 
   @Option(
       names = {"-k", "--keep-order"},
@@ -96,16 +83,13 @@ public final class RunCommand implements Callable<Integer> {
       description = "How long to retry while no peer or no quorum answers (60s).")
   private Duration patience;
 
-  @Parameters(paramLabel = "CMD|FILE", description = "The command, or the file of tasks.")
-  private List<String> arguments = List.of();
-
   private final String group = "run-" + UUID.randomUUID().toString().substring(0, 8);
 
   @Override
   public Integer call() {
     MeshClient client = mesh.client(patience);
     if (failed != null) {
-      if (!arguments.isEmpty() || each != null) {
+      if (inputOptions.areGiven()) {
         throw wrongUsage("--failed runs the tasks as they were; give neither inputs nor a command");
       }
       List<String> ids = FailedTasks.list(client, failed, task -> true);
@@ -117,7 +101,7 @@ public final class RunCommand implements Callable<Integer> {
       return run(client, report, failed, job -> job.retry(ids));
     }
     FileSender files = new FileSender(client);
-    try (Inputs inputs = inputs()) {
+    try (Inputs inputs = inputOptions.open()) {
       RunReport report = report(inputs.count(), files::ended);
       return run(client, report, group, job -> job.run(tasks(inputs, report, files, job)));
     }
@@ -165,24 +149,6 @@ public final class RunCommand implements Callable<Integer> {
     mesh.console().report("mesh: cancelled %d tasks".formatted(job.cancel()));
   }
 
-  private Inputs inputs() {
-    boolean command = spec.commandLine().getParseResult().originalArgs().contains("--");
-    if (arguments.isEmpty()) {
-      throw wrongUsage("give a file of tasks, or a command after --");
-    } else if (send && each == null) {
-      throw wrongUsage("--send needs files: give --each GLOB");
-    }
-    if (command) {
-      return each == null
-          ? Inputs.commandForEachLine(arguments)
-          : Inputs.commandForEachFile(arguments, each, send);
-    }
-    if (arguments.size() > 1 || each != null) {
-      throw wrongUsage("put -- before the command: mesh run --each GLOB -- CMD {}");
-    }
-    return Inputs.file(arguments.get(0));
-  }
-
   private ParameterException wrongUsage(String message) {
     return new ParameterException(spec.commandLine(), message);
   }
@@ -198,9 +164,7 @@ public final class RunCommand implements Callable<Integer> {
                       mesh.console().report("mesh: %s: %s".formatted(input.name(), warning)));
           applyOptions(input.task());
           report.begins(input.task().path("id").asText(), input.name());
-          if (send) {
-            files.send(input.task(), Path.of(input.name()), job::checkFailure);
-          }
+          input.fileToSend().ifPresent(file -> files.send(input.task(), file, job::checkFailure));
         });
   }
 

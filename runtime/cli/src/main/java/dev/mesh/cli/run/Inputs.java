@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -29,8 +30,13 @@ final class Inputs implements AutoCloseable {
    *
    * @param name the input line or the path of the input file; for a task read from a file, the file
    *     name and line number
+   * @param fileToSend the file that travels with the task, for {@code --send}
    */
-  record Input(String name, ObjectNode task) {}
+  record Input(String name, ObjectNode task, Optional<Path> fileToSend) {
+    Input(String name, ObjectNode task) {
+      this(name, task, Optional.empty());
+    }
+  }
 
   private static final String PLACEHOLDER = "{}";
   private static final String STANDARD_INPUT = "standard input";
@@ -67,7 +73,12 @@ final class Inputs implements AutoCloseable {
       throw CliException.wrongUsage("--each '%s' matches no file".formatted(glob));
     }
     return new Inputs(
-        files.stream().map(file -> new Input(file, sent ? exec(command) : exec(command, file))),
+        files.stream()
+            .map(
+                file ->
+                    sent
+                        ? new Input(file, exec(command), Optional.of(Path.of(file)))
+                        : new Input(file, exec(command, file))),
         OptionalInt.of(files.size()));
   }
 
