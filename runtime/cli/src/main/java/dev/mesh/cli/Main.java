@@ -1,8 +1,7 @@
 package dev.mesh.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.mesh.cli.client.Arguments;
+import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
@@ -122,9 +121,9 @@ public final class Main implements Runnable {
       System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "10");
       Preloading.start();
     }
-    PrintWriter err = new PrintWriter(System.err, true, UTF_8);
+    PrintWriter err = new ByteWriter(System.err);
     try {
-      System.exit(execute(new PrintWriter(System.out, true, UTF_8), err, Arguments.recover(args)));
+      System.exit(execute(new ByteWriter(System.out), err, Arguments.recover(args)));
     } catch (CliException e) {
       err.println("mesh: " + PlainText.of(e.getMessage()));
       System.exit(ExitCode.of(e));

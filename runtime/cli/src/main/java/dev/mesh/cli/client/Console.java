@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.client.ExactJson;
 import java.io.PrintWriter;
+import java.util.Iterator;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -13,12 +14,14 @@ import picocli.CommandLine.Model.CommandSpec;
  * whole lines, so several threads may use it.
  *
  * <p>Any text may come from another user, so every line goes out as {@link PlainText}. Only {@link
- * #printData} and {@link #reportData} leave their text unchanged, and only for a pipe or a file.
+ * #printData} and {@link #printStreams} leave their data unchanged, and only for a pipe or a file.
  */
 public final class Console {
   public static final ObjectMapper MAPPER = ExactJson.newMapper();
 
   private static final String ERASE_LINE = "\r\u001b[2K";
+  private static final String WRAP_OFF = "\u001b[?7l";
+  private static final String WRAP_ON = "\u001b[?7h";
   private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
   private final PrintWriter out;
@@ -26,6 +29,9 @@ public final class Console {
   private final boolean isOutTerminal;
   private final boolean live;
   private String status = "";
+
+  /** Whether a command's bytes have left standard error in the middle of a line. */
+  private boolean isErrInLine;
 
   Console(PrintWriter out, PrintWriter err, boolean isOutTerminal, boolean live) {
     this.out = out;
@@ -95,8 +101,53 @@ public final class Console {
     write(err, live ? PlainText.withColours(data) : data);
   }
 
+  /**
+   * Prints what a command has written to its two streams, with no other output in between. A pipe
+   * or a file gets exactly these bytes. A terminal gets text with colours, and a final line end.
+   */
+  public synchronized void printStreams(Iterator<byte[]> stdout, Iterator<byte[]> stderr) {
+    erase();
+    copy(stdout, out, isOutTerminal);
+    copy(stderr, err, live);
+    redraw();
+  }
+
+  private void copy(Iterator<byte[]> pieces, PrintWriter stream, boolean isTerminal) {
+    if (isTerminal || !(stream instanceof ByteWriter raw)) {
+      copyAsText(pieces, stream, isTerminal);
+      return;
+    }
+    while (pieces.hasNext()) {
+      byte[] piece = pieces.next();
+      if (piece.length > 0) {
+        raw.writeBytes(piece);
+        if (raw.equals(err)) {
+          isErrInLine = piece[piece.length - 1] != '\n';
+        }
+      }
+    }
+  }
+
+  private static void copyAsText(Iterator<byte[]> pieces, PrintWriter stream, boolean isTerminal) {
+    boolean[] isInLine = {false};
+    TextPieces.decode(
+        pieces,
+        text -> {
+          stream.print(isTerminal ? PlainText.withColours(text) : text);
+          isInLine[0] = !text.endsWith("\n");
+        });
+    if (isTerminal && isInLine[0]) {
+      stream.println(); // otherwise the status line would erase the text
+    }
+    stream.flush();
+  }
+
   private synchronized void write(PrintWriter stream, String line) {
     erase();
+    if (isErrInLine && stream.equals(err)) {
+      isErrInLine = false;
+      stream.println();
+    }
     stream.println(line);
     stream.flush();
     redraw();
@@ -120,7 +171,7 @@ public final class Console {
 
   private void redraw() {
     if (live && !status.isEmpty()) {
-      err.print(status);
+      err.print(WRAP_OFF + status + WRAP_ON);
       err.flush();
     }
   }

@@ -1,0 +1,102 @@
+package dev.mesh.cli.run;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.MeshClient;
+import dev.mesh.task.builtin.StoredOutput;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Prints what the tasks of {@code mesh run} have produced. The streams of a command go to the same
+ * streams of this process, byte for byte and in one piece, also if the command has failed.
+ * Thread-safe.
+ */
+final class ResultPrinter {
+  private final Console console;
+  private final MeshClient client;
+
+  /** The large outputs that wait to be printed, by task id. */
+  private final Map<String, FetchedOutput> fetched = new ConcurrentHashMap<>();
+
+  private final AtomicBoolean hasToldOfFolder = new AtomicBoolean();
+  private final AtomicBoolean hasLostOutput = new AtomicBoolean();
+
+  ResultPrinter(Console console, MeshClient client) {
+    this.console = console;
+    this.client = client;
+  }
+
+  /**
+   * Takes the large output of a task out of the shared memory. Call this method as soon as the task
+   * has ended: an earlier task, whose output is printed first, may wait for that room.
+   */
+  void fetch(JsonNode task) {
+    String id = task.path("id").asText();
+    CommandResult.of(task)
+        .flatMap(CommandResult::stored)
+        .filter(any -> !fetched.containsKey(id))
+        .ifPresent(stored -> fetched.put(id, FetchedOutput.fetch(client, id, stored)));
+  }
+
+  /** Prints the output of a task that has ended. Returns why the task counts as failed. */
+  Optional<String> print(JsonNode task) {
+    Optional<CommandResult> command = CommandResult.of(task);
+    Optional<String> loss = Optional.empty();
+    if (command.isPresent()) {
+      loss = printCommand(task, command.get());
+    } else if (TaskText.isCompleted(task) && !TaskText.result(task).isBlank()) {
+      console.printData(TaskText.result(task).stripTrailing());
+    }
+    if (console.isClosed() && !hasLostOutput.getAndSet(true)) {
+      console.report("mesh: cannot write to standard output, so the output is incomplete");
+    }
+    if (TaskText.isCompleted(task)) {
+      return loss;
+    }
+    String error = TaskText.reason(task);
+    String reason = command.isPresent() ? error.substring(0, error.indexOf('\n')) : error;
+    return Optional.of(reason + loss.map("; "::concat).orElse(""));
+  }
+
+  /** Returns whether standard output has refused a write: its reader is gone, or its disk full. */
+  boolean hasLostOutput() {
+    return hasLostOutput.get();
+  }
+
+  /** Returns why the output could not be printed. */
+  private Optional<String> printCommand(JsonNode task, CommandResult command) {
+    String id = task.path("id").asText();
+    if (command.lackedFolder() && !hasToldOfFolder.getAndSet(true)) {
+      console.report(
+          "mesh: peer %s lacks the working folder, so commands run in an empty folder there; choose another with --workdir, or send the files with --each and --send"
+              .formatted(task.path("peer").asText()));
+    }
+    if (command.stored().isPresent()) {
+      return printStored(id, command.stored().get());
+    }
+    console.printStreams(
+        List.of(command.bytes("stdout")).iterator(), List.of(command.bytes("stderr")).iterator());
+    if (command.isIncomplete() && TaskText.isCompleted(task)) {
+      console.report(
+          "mesh: the output of task %s was truncated; \"output\":\"whole\" in its payload asks for all of it"
+              .formatted(id));
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> printStored(String id, StoredOutput stored) {
+    try (FetchedOutput output =
+        Optional.ofNullable(fetched.remove(id))
+            .orElseGet(() -> FetchedOutput.fetch(client, id, stored))) {
+      if (output.loss().isEmpty()) {
+        console.printStreams(output.stdout(), output.stderr());
+      }
+      return output.loss();
+    }
+  }
+}
