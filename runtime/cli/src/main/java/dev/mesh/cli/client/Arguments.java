@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.List;
 
 /**
  * Recovers the program's arguments. The JVM decodes them by the locale, and replaces what does not
@@ -17,12 +17,13 @@ public final class Arguments {
   private Arguments() {}
 
   /**
-   * Reads damaged arguments again as UTF-8, if the system shows their bytes.
+   * Reads damaged arguments again as UTF-8, if the system shows their bytes. File names and
+   * commands for the peers may have any bytes, and become {@link RawText}.
    *
-   * @throws CliException if an argument is not UTF-8 either
+   * @throws CliException if another argument is not UTF-8
    */
   public static String[] recover(String[] args) {
-    if (String.join("", args).indexOf(REPLACED) < 0) {
+    if (RawText.isAscii(String.join("", args))) {
       return args;
     }
     try {
@@ -41,10 +42,26 @@ public final class Arguments {
     if (first < 0) {
       return args; // the JVM has read the arguments from a file
     }
-    String[] whole = new String[args.length];
-    Arrays.setAll(
-        whole, i -> args[i].indexOf(REPLACED) < 0 ? args[i] : decode(words[first + i], args[i]));
+    String[] whole = args.clone();
+    for (int i = 0; i < args.length; i++) {
+      if (!RawText.isAscii(args[i]) && mayHaveAnyBytes(args, i)) {
+        whole[i] = RawText.of(words[first + i].getBytes(ISO_8859_1));
+      } else if (args[i].indexOf(REPLACED) >= 0) {
+        whole[i] = decode(words[first + i], args[i]);
+      }
+    }
     return whole;
+  }
+
+  private static boolean mayHaveAnyBytes(String[] args, int index) {
+    return switch (args[0]) {
+      case "run" -> true;
+      case "schedule" ->
+          List.of(args).subList(0, index).contains("--")
+              || args[index - 1].equals("--workdir")
+              || args[index].startsWith("--workdir=");
+      default -> false;
+    };
   }
 
   private static String decode(String bytes, String damaged) {

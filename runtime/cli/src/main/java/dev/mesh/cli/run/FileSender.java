@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
+import dev.mesh.cli.client.RawText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
@@ -78,24 +79,33 @@ final class FileSender {
         client.put(path(id, i) + "?ttl=" + CHUNK_TTL, in.readNBytes(CHUNK_BYTES));
       }
     } catch (IOException e) {
-      throw new CliException(
-          ExitCode.FAILED, "cannot read '%s': %s".formatted(file, Failures.describe(e)));
+      throw cannotRead(file, e);
     }
     ((ObjectNode) task.path("payload"))
         .putObject("file")
-        .put("name", file.getFileName().toString())
         .put("namespace", namespace(id))
-        .put("chunks", chunks);
+        .put("chunks", chunks)
+        .set("name", RawText.json(Template.fileName(RawText.of(file))));
   }
 
   private static int chunks(Path file) {
-    long bytes = file.toFile().length();
+    long bytes;
+    try {
+      bytes = Files.size(file);
+    } catch (IOException e) {
+      throw cannotRead(file, e);
+    }
     if (bytes > MAX_FILE_BYTES) {
       throw CliException.wrongUsage(
           "'%s' has %d bytes, and --send carries files of up to %d bytes; put the file where all peers can read it"
-              .formatted(file, bytes, MAX_FILE_BYTES));
+              .formatted(RawText.of(file), bytes, MAX_FILE_BYTES));
     }
     return (int) ((bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
+  }
+
+  private static CliException cannotRead(Path file, IOException e) {
+    return new CliException(
+        ExitCode.FAILED, "cannot read '%s': %s".formatted(RawText.of(file), Failures.describe(e)));
   }
 
   /**

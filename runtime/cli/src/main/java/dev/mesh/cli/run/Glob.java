@@ -1,111 +1,119 @@
 package dev.mesh.cli.run;
 
 import dev.mesh.cli.client.CliException;
+import dev.mesh.cli.client.RawText;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
-import java.nio.file.FileSystems;
-import java.nio.file.FileVisitResult;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.PathMatcher;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.PatternSyntaxException;
+import java.util.stream.Stream;
 
 /**
- * Finds the files of {@code mesh run --each}. The JDK turns a glob into a regular expression, which
- * may take hours for many stars and cannot be interrupted. So another thread searches, and the
- * caller gives up if one name takes too long.
+ * The files of {@code mesh run --each}, as {@link RawText}. The search starts in the folder that
+ * the glob names before its first wildcard. Like a shell, it follows links to folders, but not for
+ * {@code **}, where a link could lead in a circle or out of the tree.
  */
-final class Glob extends SimpleFileVisitor<Path> {
-  private static final String WILDCARDS = "*?[{";
-  private static final Duration MATCH_TIMEOUT = Duration.ofSeconds(10);
+final class Glob {
+  private static final String WILDCARDS = "*?[{\\";
 
-  private final PathMatcher matcher;
-  private final List<String> files = new ArrayList<>();
-  private volatile Path matching; // null between two matches
+  private final Consumer<String> warn;
+  private final List<String> names = new ArrayList<>(); // without the root, to save memory
+  private String root = "";
 
-  private Glob(String pattern) {
-    this.matcher = FileSystems.getDefault().getPathMatcher("glob:" + pattern);
+  private Glob(Consumer<String> warn) {
+    this.warn = warn;
   }
 
   /**
-   * Returns the matching files. The search starts in the folder that {@code glob} names before its
-   * first wildcard.
+   * Finds the files. If none matches, then brackets and the like may be part of a name, as in
+   * {@code "$PWD/*.txt"}, so the longest beginning of the glob that exists is taken as it is.
+   *
+   * @param warn is told of folders that cannot be read
+   * @throws CliException if the glob is malformed or matches no file
    */
-  static List<String> files(String glob) {
-    return files(glob, MATCH_TIMEOUT);
-  }
-
-  static List<String> files(String glob, Duration matchTimeout) {
+  static Glob find(String glob, Consumer<String> warn) {
     int wildcard = 0;
     while (wildcard < glob.length() && WILDCARDS.indexOf(glob.charAt(wildcard)) < 0) {
       wildcard++;
     }
-    String head = glob.substring(0, glob.lastIndexOf('/', Math.max(wildcard - 1, 0)) + 1);
-    Path root = Path.of(head.isEmpty() ? "." : head).toAbsolutePath().normalize();
-    String pattern =
-        (root.toString().equals("/") ? "" : root) + "/" + glob.substring(head.length());
-    try {
-      return new Glob(pattern).search(root, glob, matchTimeout);
-    } catch (PatternSyntaxException e) {
-      throw CliException.wrongUsage(
-          "--each '%.200s' is no glob like 'src/**.java': %s".formatted(glob, e.getDescription()));
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof StackOverflowError
-          ? tooComplex(glob)
-          : CliException.wrongUsage(
-              "--each '%s': cannot read %s: %s".formatted(glob, root, Failures.describe(e)));
+    int head = glob.lastIndexOf('/', wildcard) + 1;
+    Glob found = new Glob(warn);
+    String problem = found.search(glob.substring(0, head), glob.substring(head));
+    int existing = glob.lastIndexOf('/') + 1;
+    while (existing > head && !Files.isDirectory(RawText.path(glob.substring(0, existing)))) {
+      existing = glob.lastIndexOf('/', existing - 2) + 1;
     }
+    if (found.names.isEmpty() && existing > head) {
+      problem = found.search(glob.substring(0, existing), glob.substring(existing));
+    }
+    if (found.names.isEmpty() && Files.isRegularFile(RawText.path(glob))) {
+      found.root = rootName(glob.substring(0, existing));
+      found.names.add(glob.substring(existing));
+    }
+    if (found.names.isEmpty()) {
+      throw CliException.wrongUsage("--each '%.200s' %s".formatted(glob, problem));
+    }
+    return found;
   }
 
-  private List<String> search(Path root, String glob, Duration matchTimeout) {
-    CompletableFuture<Void> walk = CompletableFuture.runAsync(() -> walk(root));
-    while (!walk.isDone()) {
-      Path before = matching;
-      walk.copy().completeOnTimeout(null, matchTimeout.toMillis(), TimeUnit.MILLISECONDS).join();
-      if (before != null && before.equals(matching)) {
-        throw tooComplex(glob);
+  /** Returns the absolute paths, in their order. */
+  Stream<String> files() {
+    return names.stream().map(name -> root + name);
+  }
+
+  /** Searches a folder, and returns what to tell the user if there is no file. */
+  private String search(String folder, String glob) {
+    try {
+      GlobPattern pattern = new GlobPattern(glob);
+      root = rootName(folder);
+      if (Files.isDirectory(RawText.path(root))) {
+        walk(RawText.path(root), "", pattern);
       }
+      Collections.sort(names);
+      return "matches no file";
+    } catch (PatternSyntaxException e) {
+      return "is no glob like 'src/**.java': " + e.getDescription();
+    } catch (GlobPattern.TooComplex | StackOverflowError e) {
+      throw CliException.wrongUsage(
+          "--each '%.200s' takes too long to match; use fewer wildcards".formatted(folder + glob));
     }
-    walk.join();
-    Collections.sort(files);
-    return files;
   }
 
-  private void walk(Path root) {
+  /** Returns the absolute name of a folder, with a slash at its end. */
+  private static String rootName(String folder) {
+    Path path = RawText.path(folder);
     try {
-      Files.walkFileTree(root, this);
+      path = Files.isSameFile(path, path.normalize()) ? path.normalize() : path;
     } catch (IOException e) {
-      throw new CompletionException(e);
+      // The name keeps its "..", which follows a link or a folder that does not exist.
     }
+    String name = RawText.of(path);
+    return name.endsWith("/") ? name : name + "/";
   }
 
-  private static CliException tooComplex(String glob) {
-    return CliException.wrongUsage(
-        "--each '%.200s' takes too long to match; use fewer wildcards".formatted(glob));
-  }
-
-  @Override
-  public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-    matching = file;
-    boolean matches = matcher.matches(file);
-    matching = null;
-    if (matches && Files.isRegularFile(file)) {
-      files.add(file.toString());
+  private void walk(Path folder, String prefix, GlobPattern pattern) {
+    List<String> folders = new ArrayList<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder)) {
+      for (Path entry : entries) {
+        String name = prefix + Template.fileName(RawText.of(entry));
+        if (pattern.matches(name) && Files.isRegularFile(entry)) {
+          names.add(name);
+        } else if (pattern.canMatchBelow(name)
+            && Files.isDirectory(entry)
+            && (pattern.isAboveDoubleStar(name) || !Files.isSymbolicLink(entry))) {
+          folders.add(name + "/");
+        }
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      warn.accept("--each leaves out '%s': %s".formatted(root + prefix, Failures.describe(e)));
     }
-    return FileVisitResult.CONTINUE;
-  }
-
-  @Override
-  public FileVisitResult visitFileFailed(Path file, IOException failure) {
-    return FileVisitResult.CONTINUE; // a folder that this user may not read
+    folders.forEach(name -> walk(RawText.path(root + name), name, pattern));
   }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.Table;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
@@ -68,6 +69,11 @@ public final class ScheduleCommand implements Runnable {
           String kind,
       @Option(names = "--payload", description = "With --kind: the input of the task.")
           String payload,
+      @Option(
+              names = "--workdir",
+              paramLabel = "DIR",
+              description = "Run the command in this folder, not in the current one.")
+          String workdir,
       @Parameters(
               index = "0",
               paramLabel = "WHEN",
@@ -80,6 +86,8 @@ public final class ScheduleCommand implements Runnable {
           List<String> command) {
     if ((kind == null) == (command == null)) {
       throw wrongUsage("give a command after --, or --kind");
+    } else if (workdir != null && (command == null || workdir.isEmpty())) {
+      throw wrongUsage("--workdir needs the name of a folder, and a command after --");
     }
     ObjectNode schedule = Console.MAPPER.createObjectNode().put("when", when);
     putIfGiven(schedule, "zone", zone);
@@ -88,7 +96,9 @@ public final class ScheduleCommand implements Runnable {
     ObjectNode task = schedule.putObject("task").put("kind", kind == null ? "exec" : kind);
     putIfGiven(task, "payload", payload);
     if (command != null) {
-      command.forEach(task.putObject("payload").putArray("command")::add);
+      ObjectNode exec = task.putObject("payload");
+      command.stream().map(RawText::json).forEach(exec.putArray("command")::add);
+      exec.set("cwd", RawText.json(RawText.absolute(workdir == null ? "." : workdir)));
     }
     if (retries != null) {
       task.put("retries", retries);

@@ -18,6 +18,15 @@ class ArgumentsTest {
   }
 
   @Test
+  void keepsAnyBytesOfACommand() {
+    for (String command : new String[] {"run", "schedule"}) {
+      byte[] line = ("java\0" + command + "\0--\0café\0").getBytes(ISO_8859_1);
+      String[] recovered = Arguments.recover(new String[] {command, "--", "caf\uFFFD"}, line);
+      assertArrayEquals("café".getBytes(ISO_8859_1), RawText.bytes(recovered[2]));
+    }
+  }
+
+  @Test
   void refusesOtherBytes() {
     assertThrows(
         CliException.class, () -> Arguments.recover(DAMAGED, COMMAND_LINE.getBytes(ISO_8859_1)));

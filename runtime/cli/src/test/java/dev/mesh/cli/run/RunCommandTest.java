@@ -113,16 +113,17 @@ class RunCommandTest extends CommandTest {
   }
 
   @Test
-  void stopsAtALineThatIsNotUtf8() {
+  void stopsAtALineWithAZeroByte() {
     InputStream before = System.in;
-    System.setIn(new ByteArrayInputStream(new byte[] {'a', '\n', (byte) 0xe9, '\n', 'b'}));
+    System.setIn(new ByteArrayInputStream(new byte[] {'a', '\n', 0, '\n', 'b'}));
     try {
       assertEquals(2, mesh("run", "--", "echo"));
     } finally {
       System.setIn(before);
     }
     assertEquals("[echo][a]\n", printed());
-    assertTrue(err.toString().contains("standard input:2: this line is not UTF-8"), err::toString);
+    assertTrue(
+        err.toString().contains("standard input:2: this line has a zero byte"), err::toString);
   }
 
   @Test
