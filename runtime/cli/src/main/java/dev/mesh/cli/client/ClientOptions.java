@@ -3,6 +3,7 @@ package dev.mesh.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.protocols.ShellWords;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /**
@@ -47,6 +49,20 @@ public final class ClientOptions {
 
   public boolean json() {
     return json;
+  }
+
+  /**
+   * Returns the options that lead another command to the same mesh, each after a space. Leaves out
+   * those that come from the environment.
+   */
+  public String address() {
+    ParseResult given = command.commandLine().getParseResult();
+    return (given.hasMatchedOption("--mesh")
+            ? " " + ShellWords.option("--mesh", String.join(",", urls))
+            : "")
+        + (given.hasMatchedOption("--keys")
+            ? " " + ShellWords.option("--keys", keys.toString())
+            : "");
   }
 
   public Console console() {

@@ -10,6 +10,7 @@ import java.util.OptionalInt;
  */
 public final class Progress {
   private static final int BAR_CHARS = 30;
+  private static final int MIN_BAR_CHARS = 5;
   private static final long REDRAW_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Console console;
@@ -25,20 +26,29 @@ public final class Progress {
     this.total = total;
   }
 
-  /** Updates the line on the terminal, at most ten times a second. */
+  /** Updates the line on the terminal: at once, and then at most ten times a second. */
   public synchronized void update(int done, int failed) {
     long now = System.nanoTime();
     if (console.isLive() && now - drawnAt >= REDRAW_NANOS) {
       drawnAt = now;
-      console.status(text(done, failed, Duration.ofNanos(now - start)));
+      console.status(text(done, failed, Duration.ofNanos(now - start), Terminal.columns()));
     }
   }
 
-  String text(int done, int failed, Duration elapsed) {
+  /** Shortens the bar, or leaves it out, so that the line leaves the last column free. */
+  String text(int done, int failed, Duration elapsed, int columns) {
+    String figures = figures(done, failed, elapsed);
+    int barChars = Math.min(BAR_CHARS, columns - 1 - "[] ".length() - figures.length());
+    if (total.isPresent() && barChars >= MIN_BAR_CHARS) {
+      return bar(done, total.getAsInt(), barChars) + " " + figures;
+    }
+    return figures.substring(0, Math.min(figures.length(), columns - 1));
+  }
+
+  private String figures(int done, int failed, Duration elapsed) {
     StringBuilder text = new StringBuilder();
     if (total.isPresent()) {
-      text.append(bar(done, total.getAsInt())).append(' ').append(done);
-      text.append(" of ").append(total.getAsInt());
+      text.append(done).append(" of ").append(total.getAsInt());
     } else {
       text.append(done).append(" done");
     }
@@ -51,7 +61,8 @@ public final class Progress {
           perSecond < 10 ? ", %.1f/s".formatted(perSecond) : ", %.0f/s".formatted(perSecond));
     }
     if (done > 0 && total.isPresent()) {
-      Duration left = Duration.ofSeconds(Math.round((total.getAsInt() - done) / perSecond));
+      Duration left =
+          Duration.ofSeconds(Math.round(Math.max(0, total.getAsInt() - done) / perSecond));
       text.append(", ").append(brief(left)).append(" left");
     }
     return text.toString();
@@ -63,7 +74,11 @@ public final class Progress {
 
   /** Returns a bar that shows how much of the job is done. */
   public static String bar(int done, int total) {
-    int full = (int) ((long) BAR_CHARS * done / Math.max(1, total));
-    return "[" + "#".repeat(full) + "-".repeat(BAR_CHARS - full) + "]";
+    return bar(done, total, BAR_CHARS);
+  }
+
+  private static String bar(int done, int total, int chars) {
+    int full = (int) ((long) chars * Math.min(done, total) / Math.max(1, total));
+    return "[" + "#".repeat(full) + "-".repeat(chars - full) + "]";
   }
 }

@@ -2,8 +2,8 @@ package dev.mesh.cli.demo;
 
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Folders;
-import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.LocalMesh;
+import dev.mesh.cli.job.Job;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import java.nio.file.Path;

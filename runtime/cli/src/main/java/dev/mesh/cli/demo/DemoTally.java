@@ -1,8 +1,8 @@
 package dev.mesh.cli.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.cli.job.Job;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,26 +2,25 @@ package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.Job;
 import dev.mesh.cli.client.OnSignal;
-import dev.mesh.cli.task.FailedTasks;
+import dev.mesh.cli.job.Job;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.http.json.ExtraFields;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,13 +31,13 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code mesh run}: runs many tasks in parallel. {@link Inputs} makes the tasks, {@link Job}
- * submits and follows them, and {@link RunReport} prints their results.
+ * submits and follows them, and {@link RunReport} prints, counts and logs their outcomes.
  */
 @Command(
     name = "run",
     mixinStandardHelpOptions = true,
     customSynopsis = {
-      "mesh run [OPTIONS] [--each GLOB [--send]] -- CMD [ARG|{}]...",
+      "mesh run [OPTIONS] [--each GLOB [--send] | -a FILE] -- CMD [ARG|{}]...",
       "mesh run [OPTIONS] FILE.jsonl",
       "mesh run [OPTIONS] --failed RUN"
     },
@@ -54,6 +53,7 @@ public final class RunCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
   @Mixin private InputOptions inputOptions;
+  @Mixin private FlowOptions flow;
 
   @Option(
       names = {"-k", "--keep-order"},
@@ -64,8 +64,15 @@ public final class RunCommand implements Callable<Integer> {
       names = "--failed",
       paramLabel = "RUN",
       description =
-          "Run the failed tasks of an earlier run again. A run prints its name if any of its tasks fail.")
-  private String failed;
+          "Run the failed tasks of an earlier run again. A run prints its name if any of its tasks fail. May be repeated.")
+  private List<String> failedGroups = new ArrayList<>();
+
+  @Option(
+      names = "--failed-ids",
+      paramLabel = "ID",
+      split = ",",
+      description = "Run these tasks again if they have failed. Separate the ids with commas.")
+  private List<String> failedIds = new ArrayList<>();
 
   @Option(
       names = "--placement",
@@ -87,88 +94,129 @@ public final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    return failedGroups.isEmpty() && failedIds.isEmpty() ? runInputs() : runFailed();
+  }
+
+  private int runInputs() {
+    Optional<Halt> halt = flow.halt();
+    try (JobLog log = flow.joblog().orElse(null);
+        Inputs inputs = inputOptions.open()) {
+      if (log != null) {
+        inputs.skip(log::has);
+      }
+      if (inputOptions.isDryRun()) {
+        inputs.print(mesh.console(), mesh.json());
+        return ExitCode.DONE;
+      }
+      Tally tally = new Tally(halt, inputs.count());
+      MeshClient client = mesh.client(patience);
+      RunReport report = new RunReport(client, mesh, group, tally, Optional.ofNullable(log));
+      run(
+          client,
+          report,
+          group,
+          job -> {
+            if (log != null) {
+              log.open(); // only now, so that a wrong address leaves an old log as it is
+            }
+            job.run(tasks(inputs, report, job));
+          });
+      return report.summarize(again(), Optional.empty());
+    }
+  }
+
+  private int runFailed() {
+    if (inputOptions.areGiven() || flow.needsInputs()) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--failed runs the tasks as they were; give no inputs, command, --timeout or --joblog");
+    } else if (placement != null || retries != null) {
+      mesh.console().report("mesh: with --failed, tasks keep their --placement and --retries");
+    }
     MeshClient client = mesh.client(patience);
-    if (failed != null) {
-      if (inputOptions.areGiven()) {
-        throw wrongUsage("--failed runs the tasks as they were; give neither inputs nor a command");
-      }
-      List<String> ids = FailedTasks.list(client, failed, task -> true);
-      if (ids.isEmpty()) {
-        throw new CliException(
-            ExitCode.FAILED, "there is no failed task in the group '%s'".formatted(failed));
-      }
-      RunReport report = report(OptionalInt.of(ids.size()), (id, completed) -> {});
-      return run(client, report, failed, job -> job.retry(ids));
-    }
-    FileSender files = new FileSender(client);
-    try (Inputs inputs = inputOptions.open()) {
-      RunReport report = report(inputs.count(), files::ended);
-      return run(client, report, group, job -> job.run(tasks(inputs, report, files, job)));
-    }
+    FailedSelection selection = new FailedSelection(client, failedGroups, failedIds);
+    Tally tally = new Tally(flow.halt(), OptionalInt.of(selection.count()));
+    RunReport report = new RunReport(client, mesh, group, tally, Optional.empty());
+    String name = failedGroups.isEmpty() ? group : failedGroups.get(0);
+    run(client, report, name, job -> job.retry(selection.ids()));
+    return report.summarize(again(), Optional.of(FailedInputs.options(failedGroups, failedIds)));
   }
 
-  private RunReport report(OptionalInt total, BiConsumer<String, Boolean> onEnd) {
-    return new RunReport(mesh.console(), mesh.json(), total, onEnd);
+  /** Returns this command with the options that a retry of the failed tasks needs too. */
+  private String again() {
+    OptionalInt jobs = flow.jobs();
+    return "mesh run" + mesh.address() + (jobs.isPresent() ? " -j " + jobs.getAsInt() : "");
   }
 
-  private int run(MeshClient client, RunReport report, String name, Consumer<Job> tasks) {
-    mark(client, name, "begin");
-    Job job =
-        new Job(client, patience, report, keepOrder ? Job.Order.AS_SUBMITTED : Job.Order.AS_ENDED);
+  private void run(MeshClient client, RunReport report, String name, Consumer<Job> tasks) {
+    Console console = report.console();
+    Job.Options options =
+        new Job.Options(
+            keepOrder ? Job.Order.AS_SUBMITTED : Job.Order.AS_ENDED,
+            flow.limit(client),
+            new EarlierRuns(client, console, group, report.inputs())::rejoin);
+    Job job = new Job(client, patience, report, options);
     OnSignal onSignal = new OnSignal(() -> cancel(job, report));
     try {
+      report.start(job);
+      mark(client, console, name, "begin");
       tasks.accept(job);
     } finally {
       onSignal.close();
+      console.status("");
     }
+    report.deleteUnusedFiles();
     try {
-      mark(client, name, "end");
+      mark(client, console, name, "end");
     } catch (ClientException e) {
-      mesh.console().report("mesh: the job has no report: " + e.getMessage());
+      console.report("mesh: the job has no report: " + e.getMessage());
     }
-    report.finish(name);
-    return report.failures() == 0 ? ExitCode.DONE : ExitCode.SOME_FAILED;
   }
 
   /**
    * Asks a peer to record the job's beginning or end, and to run the matching hook from {@code
    * mesh.hooks}.
    */
-  private void mark(MeshClient client, String name, String moment) {
+  private static void mark(MeshClient client, Console console, String name, String moment) {
     JsonNode record =
         client.post(
             "/v1/groups/%s/%s".formatted(Urls.encode(name), moment),
             Console.MAPPER.createObjectNode());
     if (record.has("warning")) {
-      mesh.console().report("mesh: " + record.path("warning").asText());
+      console.report("mesh: " + record.path("warning").asText());
     }
   }
 
-  private void cancel(Job job, RunReport report) {
+  private static void cancel(Job job, RunReport report) {
     report.stop();
-    mesh.console().report("mesh: cancelled %d tasks".formatted(job.cancel()));
+    int cancelled = job.cancel();
+    report.console().status("");
+    report.console().report("mesh: cancelled %d tasks".formatted(cancelled));
   }
 
-  private ParameterException wrongUsage(String message) {
-    return new ParameterException(spec.commandLine(), message);
-  }
-
-  private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, FileSender files, Job job) {
+  private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, Job job) {
     AtomicBoolean hasWarned = new AtomicBoolean();
+    boolean wantsWholeOutput =
+        !mesh.json() && spec.commandLine().getParseResult().originalArgs().contains("--");
     return inputs.tasks(
         input -> {
-          ExtraFields.removeFrom(input.task())
+          ObjectNode task = input.task();
+          ExtraFields.removeFrom(task)
               .filter(warning -> !hasWarned.getAndSet(true))
               .ifPresent(
                   warning ->
-                      mesh.console().report("mesh: %s: %s".formatted(input.name(), warning)));
-          applyOptions(input.task());
-          report.begins(input.task().path("id").asText(), input.name());
-          input.fileToSend().ifPresent(file -> files.send(input.task(), file, job::checkFailure));
+                      report.console().report("mesh: %s: %s".formatted(input.name(), warning)));
+          applyOptions(task);
+          report.begins(input);
+          if (wantsWholeOutput) {
+            task.withObjectProperty("payload").put("output", "whole");
+          }
+          input.fileToSend().ifPresent(file -> report.files().send(task, file, job::checkFailure));
         });
   }
 
   private void applyOptions(ObjectNode task) {
+    flow.applyTo(task);
     if (placement != null) {
       task.put("placement", placement);
     }

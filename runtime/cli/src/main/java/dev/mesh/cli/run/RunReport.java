@@ -1,146 +1,234 @@
 package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.Job;
+import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Progress;
 import dev.mesh.cli.client.TaskText;
-import java.util.Map;
+import dev.mesh.cli.job.Job;
+import dev.mesh.cli.job.UnhandledKinds;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
- * Prints the results of {@code mesh run} as they arrive. Also shows the progress and lists the
- * failed inputs.
+ * Handles the outcomes of the tasks of {@code mesh run}. A task is counted as soon as it has ended,
+ * which may halt the run. It is printed and logged when its turn has come.
  */
 final class RunReport implements Job.Listener {
-  /** The maximum number of failed inputs that are listed at the end. */
-  private static final int MAX_LISTED = 20;
-
+  private final MeshClient client;
   private final Console console;
   private final boolean json;
+  private final Tally tally;
+  private final Optional<JobLog> log;
+  private final ResultPrinter printer;
   private final Progress progress;
-  private final BiConsumer<String, Boolean> onEnd;
-  private final Map<String, String> inputs = new ConcurrentHashMap<>();
-  private final Set<String> failed = new ConcurrentSkipListSet<>();
-  private final AtomicInteger done = new AtomicInteger();
-  private final AtomicInteger failures = new AtomicInteger();
-  private volatile boolean stopped;
+  private final UnhandledKinds unhandled;
+  private final FailedInputs failed;
+  private final FileSender files;
+  private final OpenInputs inputs = new OpenInputs();
 
-  /**
-   * Creates the report.
-   *
-   * @param total the number of tasks; empty if it is not known
-   * @param onEnd called at the end of each task, with the task's id and whether the task succeeded
-   */
-  RunReport(Console console, boolean json, OptionalInt total, BiConsumer<String, Boolean> onEnd) {
-    this.console = console;
-    this.json = json;
-    this.progress = new Progress(console, total);
-    this.onEnd = onEnd;
+  /** Halts the job; its argument says whether to cancel the tasks. */
+  private volatile Consumer<Boolean> halt = cancels -> {};
+
+  /** Whether this process cancels the tasks, which then are neither reported nor logged. */
+  private volatile boolean isCancelling;
+
+  RunReport(
+      MeshClient client, ClientOptions mesh, String group, Tally tally, Optional<JobLog> log) {
+    this.client = client;
+    this.console = mesh.console();
+    this.json = mesh.json();
+    this.tally = tally;
+    this.log = log;
+    this.printer = new ResultPrinter(console, client);
+    this.progress = new Progress(console, tally.total());
+    this.unhandled = new UnhandledKinds(console);
+    this.failed = new FailedInputs(group);
+    this.files = new FileSender(client);
   }
 
-  /** Remembers the input of a task, so that the report can name the input if the task fails. */
-  void begins(String id, String input) {
-    inputs.put(id, input);
+  /** Returns the console that shows the progress, which all messages of the run must use. */
+  Console console() {
+    return console;
   }
 
-  /** Reports no failures from now on, because the user has cancelled the run. */
+  OpenInputs inputs() {
+    return inputs;
+  }
+
+  FileSender files() {
+    return files;
+  }
+
+  /** Begins to follow a job, and shows the progress. */
+  void start(Job job) {
+    halt = job::halt;
+    showProgress();
+  }
+
+  /** Remembers the input of a task until the task is reported. */
+  void begins(Inputs.Input input) {
+    inputs.add(
+        input.task().path("id").asText(),
+        new OpenInputs.Entry(
+            input.number(),
+            input.name(),
+            log.isPresent() ? input.commandLine() : "",
+            Optional.ofNullable(input.task().path("group").textValue())));
+  }
+
+  /** Reports no cancelled task from now on, because this process cancels the run. */
   void stop() {
-    stopped = true;
-  }
-
-  int failures() {
-    return failures.get();
+    isCancelling = true;
   }
 
   @Override
   public void accepted(String id) {}
 
   @Override
+  public void open(JsonNode task) {
+    unhandled.check(task);
+    showProgress();
+  }
+
+  @Override
   public void refused(String id, JsonNode error) {
-    failed(id, error, error.path("message").asText());
+    hasNotRun(id, error, error.path("message").asText());
   }
 
   @Override
   public void lost(String id, String reason) {
-    failed(id, Console.MAPPER.createObjectNode().put("id", id).put("error", reason), reason);
+    hasNotRun(id, Console.MAPPER.createObjectNode().put("id", id).put("error", reason), reason);
+  }
+
+  private void hasNotRun(String id, JsonNode answer, String reason) {
+    if (json) {
+      console.print(answer);
+    }
+    fail(id, inputs.remove(id), reason);
+    files.ended(id, false);
+    count(id, ExitCode.FAILED);
+  }
+
+  @Override
+  public void arrived(JsonNode task) {
+    if (isDropped(task)) {
+      return;
+    }
+    count(task.path("id").asText(), exitCode(task));
+    if (!json) {
+      printer.fetch(task);
+    }
+  }
+
+  private boolean isDropped(JsonNode task) {
+    return isCancelling && TaskText.status(task).equals("cancelled");
+  }
+
+  private static int exitCode(JsonNode task) {
+    return TaskText.isCompleted(task)
+        ? ExitCode.DONE
+        : Math.max(ExitCode.FAILED, CommandResult.exitCode(task).orElse(ExitCode.FAILED));
+  }
+
+  private void count(String id, int exitCode) {
+    Optional<Halt> rule = tally.count(exitCode);
+    if (rule.isPresent()) {
+      boolean cancels = rule.get().cancels();
+      halt(cancels);
+      console.report(
+          "mesh: task %s has %s, so --halt starts no more tasks%s"
+              .formatted(
+                  id,
+                  exitCode == ExitCode.DONE ? "succeeded" : "failed",
+                  cancels ? " and cancels the running ones" : ""));
+    }
+    showProgress();
+  }
+
+  private void halt(boolean cancels) {
+    if (cancels) {
+      stop();
+    }
+    halt.accept(cancels);
   }
 
   @Override
   public void ended(JsonNode task) {
     String id = task.path("id").asText();
-    if (!TaskText.isCompleted(task)) {
-      failed(id, task, TaskText.reason(task));
+    OpenInputs.Entry input = inputs.remove(id);
+    boolean hasFailed = TaskText.status(task).equals("failed");
+    files.ended(id, !hasFailed); // only a failed task can be retried, and needs its file again
+    if (isDropped(task)) {
       return;
     }
-    if (json) {
-      console.print(task);
-    } else {
-      printResult(task);
+    Optional<String> failure = print(task);
+    failure.ifPresent(reason -> fail(id, input, reason));
+    if (hasFailed) {
+      failed.mayRetry(id, input.group());
     }
-    end(id, true);
+    if (json ? console.isClosed() : printer.hasLostOutput()) {
+      halt(true);
+    } else if (failure.isPresent() && TaskText.isCompleted(task)) {
+      tally.addFailure();
+    } else {
+      log.ifPresent(it -> it.write(input.number(), input.command(), timed(task), exitCode(task)));
+    }
   }
 
-  private void failed(String id, JsonNode answer, String reason) {
-    failures.incrementAndGet();
-    if (stopped) {
-      return;
-    } else if (json) {
-      console.print(answer);
-    } else {
+  /** Returns why the task counts as failed. */
+  private Optional<String> print(JsonNode task) {
+    if (!json) {
+      return printer.print(task);
+    }
+    console.print(task);
+    return TaskText.isCompleted(task) ? Optional.empty() : Optional.of(TaskText.reason(task));
+  }
+
+  private void fail(String id, OpenInputs.Entry input, String reason) {
+    failed.add(input.name());
+    if (!json) {
       console.report("mesh: task " + id + ": " + reason);
     }
-    failed.add(inputs.getOrDefault(id, id));
-    end(id, false);
   }
 
-  private void end(String id, boolean completed) {
-    inputs.remove(id);
-    onEnd.accept(id, completed);
-    progress.update(done.incrementAndGet(), failures.get());
+  /** Returns a task with its history, which a poll leaves out. */
+  private JsonNode timed(JsonNode task) {
+    try {
+      return task.has("history")
+          ? task
+          : client.get("/v1/tasks/" + Urls.encode(task.path("id").asText()) + "?wait=1ms");
+    } catch (ClientException e) {
+      return task; // a line without the times still keeps --resume from running the task again
+    }
   }
 
-  /**
-   * Prints the result. A command's standard error is written to the standard error of this process.
-   */
-  private void printResult(JsonNode task) {
-    Optional<JsonNode> output = TaskText.commandOutput(task);
-    String result =
-        output.map(streams -> streams.path("stdout").asText()).orElse(TaskText.result(task));
-    String errors = output.map(streams -> streams.path("stderr").asText()).orElse("");
-    if (!result.isBlank()) {
-      console.printData(result.stripTrailing());
+  private void showProgress() {
+    if (!isCancelling) {
+      progress.update(tally.done(), tally.failed());
     }
-    if (!errors.isBlank()) {
-      console.reportData(errors.stripTrailing());
-    }
-    if (output.isPresent() && output.get().path("truncated").asBoolean()) {
-      console.report(
-          "mesh: the output of task %s was truncated".formatted(task.path("id").asText()));
-    }
+  }
+
+  /** Deletes the files that were sent for tasks that a halt has kept back. */
+  void deleteUnusedFiles() {
+    inputs.ids().forEach(id -> files.ended(id, true));
   }
 
   /**
-   * Lists the failed inputs, and says how to run them again.
+   * Lists the failed inputs and says how to run them again; see {@link FailedInputs#hint}.
    *
-   * @param group the group of the tasks
+   * @return the exit code of the run
    */
-  void finish(String group) {
-    console.status("");
-    if (failures.get() == 0 || json || stopped) {
-      return;
+  int summarize(String command, Optional<String> selection) {
+    if (tally.failed() > 0 && !json) {
+      console.report("mesh: %d of %d have failed:".formatted(tally.failed(), tally.done()));
+      failed.listing().forEach(console::report);
+      failed.hint(command, selection).ifPresent(hint -> console.report("mesh: " + hint));
     }
-    console.report("mesh: %d of %d have failed:".formatted(failures.get(), done.get()));
-    failed.stream().limit(MAX_LISTED).forEach(input -> console.report("  " + input));
-    if (failed.size() > MAX_LISTED) {
-      console.report("  and %d more".formatted(failed.size() - MAX_LISTED));
-    }
-    console.report("mesh: to run them again: mesh run --failed " + group);
+    return console.isClosed() ? Math.max(ExitCode.FAILED, tally.exitCode()) : tally.exitCode();
   }
 }

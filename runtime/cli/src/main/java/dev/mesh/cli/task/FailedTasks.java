@@ -1,6 +1,7 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
@@ -8,7 +9,7 @@ import dev.mesh.client.Urls;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Finds the failed tasks that the mesh still keeps. */
 public final class FailedTasks {
@@ -17,28 +18,45 @@ public final class FailedTasks {
   private FailedTasks() {}
 
   /**
-   * Returns the ids of the failed tasks that match, in the {@link RetryOrder}.
+   * Lists the failed tasks, one page at a time.
    *
    * @param group the task group to search; null to search all tasks
    */
-  public static List<String> list(MeshClient client, String group, Predicate<JsonNode> matches) {
+  public static Stream<JsonNode> list(MeshClient client, String group) {
     String query =
         "/v1/tasks?status=failed&limit="
             + PAGE_SIZE
             + (group == null ? "" : "&group=" + Urls.encode(group));
-    Map<String, List<String>> failed = new LinkedHashMap<>();
-    String last = "";
-    JsonNode page;
-    do {
-      page = client.get(query + (last.isEmpty() ? "" : "&after=" + Urls.encode(last)));
-      for (JsonNode task : page) {
-        last = task.path("id").asText();
-        if (matches.test(task)) {
-          failed.put(last, predecessors(task));
-        }
-      }
-    } while (page.size() == PAGE_SIZE);
-    return RetryOrder.of(failed);
+    return Stream.iterate(
+            client.get(query),
+            page -> !page.isEmpty(),
+            page ->
+                page.size() < PAGE_SIZE
+                    ? MissingNode.getInstance()
+                    : client.get(query + "&after=" + Urls.encode(id(page.get(PAGE_SIZE - 1)))))
+        .flatMap(JsonNode::valueStream);
+  }
+
+  /**
+   * Returns the ids of tasks in the {@link RetryOrder}. A command without predecessors needs no
+   * other task, so its id is passed on at once, and takes no memory.
+   */
+  public static Stream<String> ordered(Stream<JsonNode> tasks) {
+    Map<String, List<String>> later = new LinkedHashMap<>();
+    Stream<String> first =
+        tasks.mapMulti(
+            (task, next) -> {
+              if (task.path("kind").asText().equals("exec") && !task.has("after")) {
+                next.accept(id(task));
+              } else {
+                later.put(id(task), predecessors(task));
+              }
+            });
+    return Stream.concat(first, Stream.of(later).flatMap(all -> RetryOrder.of(all).stream()));
+  }
+
+  private static String id(JsonNode task) {
+    return task.path("id").asText();
   }
 
   /** Returns the given ids in the {@link RetryOrder}. */

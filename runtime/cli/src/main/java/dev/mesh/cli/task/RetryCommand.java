@@ -49,8 +49,10 @@ public final class RetryCommand implements Callable<Integer> {
     boolean complete = true;
     List<String> failed =
         all
-            ? FailedTasks.list(
-                client, group, task -> kind == null || kind.equals(task.path("kind").asText()))
+            ? FailedTasks.ordered(
+                    FailedTasks.list(client, group)
+                        .filter(task -> kind == null || kind.equals(task.path("kind").asText())))
+                .toList()
             : FailedTasks.ordered(client, ids);
     for (String id : failed) {
       complete &= retry(client, id);

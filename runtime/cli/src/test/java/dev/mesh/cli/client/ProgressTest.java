@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ProgressTest {
   private static String text(OptionalInt total, int done, int failed, long seconds) {
-    return new Progress(null, total).text(done, failed, Duration.ofSeconds(seconds));
+    return new Progress(null, total).text(done, failed, Duration.ofSeconds(seconds), 80);
   }
 
   @Test
@@ -25,5 +25,14 @@ class ProgressTest {
   void showsOnlyWhatIsKnown() {
     assertEquals("7 done, 3.5/s", text(OptionalInt.empty(), 7, 0, 2));
     assertEquals("[------------------------------] 0 of 9", text(OptionalInt.of(9), 0, 0, 2));
+  }
+
+  @Test
+  void fitsANarrowTerminal() {
+    Progress progress = new Progress(null, OptionalInt.of(12));
+    Duration time = Duration.ofSeconds(2);
+    assertEquals("[######------] 6 of 12, 3.0/s, 2s left", progress.text(6, 0, time, 39));
+    assertEquals("6 of 12, 3.0/s, 2s left", progress.text(6, 0, time, 30));
+    assertEquals("6 of 12", progress.text(6, 0, time, 8));
   }
 }

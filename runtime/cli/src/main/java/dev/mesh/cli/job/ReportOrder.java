@@ -1,4 +1,4 @@
-package dev.mesh.cli.client;
+package dev.mesh.cli.job;
 
 import java.util.ArrayDeque;
 import java.util.Deque;

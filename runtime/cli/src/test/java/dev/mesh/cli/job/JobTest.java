@@ -1,4 +1,4 @@
-package dev.mesh.cli.client;
+package dev.mesh.cli.job;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
@@ -85,7 +87,7 @@ class JobTest {
 
   @Test
   void reportsTasksInTheirOrder() {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Order.AS_SUBMITTED);
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Options.of(Job.Order.AS_SUBMITTED));
     List<String> ended = new ArrayList<>();
     record.onEnd = ended::add;
     job.run(tasks(1_200));
@@ -94,7 +96,7 @@ class JobTest {
 
   @Test
   void reportsATaskTwiceThatWasSubmittedTwice() {
-    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Order.AS_SUBMITTED);
+    Job job = new Job(client(TIMEOUT), TIMEOUT, record, Job.Options.of(Job.Order.AS_SUBMITTED));
     List<ObjectNode> twice = new ArrayList<>();
     tasks(2).forEachRemaining(twice::add);
     tasks(2).forEachRemaining(twice::add);

@@ -1,6 +1,7 @@
-package dev.mesh.cli.client;
+package dev.mesh.cli.job;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.Pause;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
