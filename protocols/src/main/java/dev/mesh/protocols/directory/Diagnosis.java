@@ -3,6 +3,7 @@ package dev.mesh.protocols.directory;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.Quorum;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -175,7 +176,7 @@ public record Diagnosis(
           Optional.of(
               new Finding(
                   "%s is drained and gets no new tasks".formatted(peer),
-                  "to end that: mesh drain %s --undo".formatted(peer)));
+                  "to end that: mesh drain --undo " + ShellWords.operand(peer.value())));
       case LEAVING ->
           Optional.of(
               new Finding(
@@ -228,8 +229,8 @@ public record Diagnosis(
     return new Finding(
         "%s no majority of readable copies, so writes fail there; the copies of %s are damaged"
             .formatted(listed(damaged), peers),
-        "stop %s; then at another peer: mesh forget %s; then start with new, empty data folders"
-            .formatted(names, names));
+        "stop %s; then at another peer: mesh forget %s%s; then start with new, empty data folders"
+            .formatted(names, names.matches("(.* )?-.*") ? "-- " : "", names));
   }
 
   /** Returns, for example, "groups 0, 1 have" or "group 3 has". */

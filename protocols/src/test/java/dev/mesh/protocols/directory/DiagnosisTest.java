@@ -130,7 +130,7 @@ class DiagnosisTest {
     states.put(B, PeerStatus.DRAINING);
     states.put(C, PeerStatus.LEAVING);
     String problems = text(diagnosis().problems());
-    assertTrue(problems.contains("mesh drain b --undo"), problems);
+    assertTrue(problems.contains("mesh drain --undo b"), problems);
     assertTrue(problems.contains("c leaves the mesh and still holds 2 groups"), problems);
   }
 

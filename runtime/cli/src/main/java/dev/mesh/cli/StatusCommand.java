@@ -141,7 +141,7 @@ final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  private static void print(ObjectNode status, Console console) {
+  private void print(ObjectNode status, Console console) {
     console.print("status  " + verdict(status));
     console.print("peer    " + status.path("peer").asText());
     console.print("leader  " + TaskText.orDash(status.path("leader")));
@@ -176,13 +176,13 @@ final class StatusCommand implements Callable<Integer> {
         : verdict;
   }
 
-  private static void print(String title, JsonNode findings, Console console) {
+  private void print(String title, JsonNode findings, Console console) {
     if (!findings.isEmpty()) {
       console.print("");
       console.print(title);
       for (JsonNode finding : findings) {
         console.print("  " + finding.path("what").asText());
-        console.print("    -> " + finding.path("remedy").asText());
+        console.print("    -> " + mesh.withAddress(finding.path("remedy").asText()));
       }
     }
   }
@@ -231,9 +231,9 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   /** Prints the feature level, and how many peers run each build. */
-  private static void printUpgrade(JsonNode upgrade, Console console) {
+  private void printUpgrade(JsonNode upgrade, Console console) {
     String hold = upgrade.path("held").asBoolean() ? ", held until 'mesh upgrade --release'" : "";
-    console.print("level   " + upgrade.path("level") + hold);
+    console.print("level   " + upgrade.path("level") + mesh.withAddress(hold));
     Map<String, Integer> counts = new TreeMap<>();
     upgrade
         .path("peers")

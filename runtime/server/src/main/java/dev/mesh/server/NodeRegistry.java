@@ -9,6 +9,7 @@ import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Directory;
 import java.util.List;
 import java.util.Set;
@@ -46,7 +47,8 @@ final class NodeRegistry implements RegistryApi {
             id.value(),
             drained ? "draining" : "active",
             drained
-                ? "%s gets no new tasks; 'mesh drain %s --undo' ends this".formatted(id, id)
+                ? "%s gets no new tasks; 'mesh drain --undo %s' ends this"
+                    .formatted(id, ShellWords.operand(id.toString()))
                 : id + " gets new tasks again"));
   }
 

@@ -3,7 +3,6 @@ package dev.mesh.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
-import dev.mesh.protocols.ShellWords;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /**
@@ -51,18 +49,14 @@ public final class ClientOptions {
     return json;
   }
 
-  /**
-   * Returns the options that lead another command to the same mesh, each after a space. Leaves out
-   * those that come from the environment.
-   */
+  /** Returns the options that lead another command to the same mesh, each after a space. */
   public String address() {
-    ParseResult given = command.commandLine().getParseResult();
-    return (given.hasMatchedOption("--mesh")
-            ? " " + ShellWords.option("--mesh", String.join(",", urls))
-            : "")
-        + (given.hasMatchedOption("--keys")
-            ? " " + ShellWords.option("--keys", keys.toString())
-            : "");
+    return Hints.address(command);
+  }
+
+  /** Adds the {@link #address} to the commands that a message of the mesh suggests. */
+  public String withAddress(String message) {
+    return Hints.withAddress(command, message);
   }
 
   public Console console() {
@@ -74,7 +68,7 @@ public final class ClientOptions {
    * given.
    */
   public void printMessage(JsonNode answer) {
-    print(answer, answer.path("message").asText());
+    print(answer, withAddress(answer.path("message").asText()));
   }
 
   /** Prints {@code object} if {@code --json} is given, and {@code text} otherwise. */

@@ -6,6 +6,7 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.migrate.Summary.Count;
+import dev.mesh.protocols.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,8 +80,8 @@ public final class MigrateCommand implements Callable<Integer> {
           Console.MAPPER.createObjectNode().put("backup", backup.toString()),
           summary,
           List.of(Count.values()),
-          "Wrote the backup %s. Next, run 'mesh restore %s --name NAME --data NEW_DATA_FOLDER'."
-              .formatted(backup, target));
+          "Wrote the backup %s. Next, run: mesh restore %s --name NAME --data NEW_DATA_FOLDER"
+              .formatted(backup, ShellWords.path(target.toString())));
     }
   }
 

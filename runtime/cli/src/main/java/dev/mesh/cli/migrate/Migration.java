@@ -12,6 +12,7 @@ import dev.mesh.persistence.machine.tasks.TaskImport;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.io.IOException;
@@ -178,8 +179,12 @@ final class Migration {
     Summary local = new LocalData(folder).count();
     if (local.get(Count.ACTORS) + local.get(Count.SNAPSHOTS) > 0) {
       summary.note(
-          "%1$s also has %2$d events and %3$d snapshots of mesh.persistence.local, which no backup holds; after the restore, and before its successor starts, run 'mesh migrate %1$s --local-to NEW_DATA_FOLDER'"
-              .formatted(folder.path(), local.get(Count.EVENTS), local.get(Count.SNAPSHOTS)));
+          "%1$s also has %2$d events and %3$d snapshots of mesh.persistence.local, which no backup holds; after the restore, and before its successor starts, run: mesh migrate %4$s --local-to NEW_DATA_FOLDER"
+              .formatted(
+                  folder.path(),
+                  local.get(Count.EVENTS),
+                  local.get(Count.SNAPSHOTS),
+                  ShellWords.path(folder.path().toString())));
     }
     for (Path file : Draft.list(folder.path())) {
       if (!OWN_FILES.contains(file.getFileName().toString())) {

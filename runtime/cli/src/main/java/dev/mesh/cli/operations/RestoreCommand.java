@@ -8,6 +8,7 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import java.io.IOException;
@@ -84,8 +85,8 @@ public final class RestoreCommand implements Callable<Integer> {
     console.print(
         json,
         object,
-        "Restored %s as peer %s. Start it with 'mesh up --data %s' or as your application, and then let the other peers join it."
-            .formatted(backup, founder, data));
+        "Restored %s as peer %s. Start it before the other peers join it, as your application or with: mesh up --data %s"
+            .formatted(backup, founder, ShellWords.path(data.toString())));
     pbft.ifPresent(
         file ->
             console.report(

@@ -43,7 +43,7 @@ public final class UpgradeCommand implements Runnable {
         "level %s: %s\n\n%s"
             .formatted(
                 upgrade.path("level"),
-                upgrade.path("message").asText(),
+                mesh.withAddress(upgrade.path("message").asText()),
                 String.join("\n", peers.lines())));
   }
 

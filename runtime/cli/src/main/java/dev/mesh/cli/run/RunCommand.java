@@ -2,6 +2,7 @@ package dev.mesh.cli.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.AnyValue;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
@@ -62,6 +63,7 @@ public final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = "--failed",
+      parameterConsumer = AnyValue.class,
       paramLabel = "RUN",
       description =
           "Run the failed tasks of an earlier run again. A run prints its name if any of its tasks fail. May be repeated.")
@@ -69,6 +71,7 @@ public final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = "--failed-ids",
+      parameterConsumer = AnyValue.class,
       paramLabel = "ID",
       split = ",",
       description = "Run these tasks again if they have failed. Separate the ids with commas.")

@@ -4,6 +4,7 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.KeyFile;
 import dev.mesh.protocols.Names;
+import dev.mesh.protocols.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,12 +41,18 @@ public record KeyFolder(Path path) {
     return path.resolve(name + ".pem");
   }
 
+  /** Returns the option that leads a suggested command to this folder, after a space. */
+  private String dirOption() {
+    return path.toString().equals(DEFAULT) ? "" : " --dir " + ShellWords.path(path.toString());
+  }
+
   /** Creates the CA. Never replaces an existing CA, because that would lock out all peers. */
   public void init() throws GeneralSecurityException, IOException {
     if (Files.exists(authorityKey()) || Files.exists(authority())) {
       throw new CliException(
           ExitCode.FAILED,
-          "'%s' has a CA already; run 'mesh keys issue NAME' for another peer".formatted(path));
+          "'%s' has a CA already; for another peer, run: mesh keys issue NAME%s"
+              .formatted(path, dirOption()));
     }
     KeyFile keys = Authority.create().keys();
     Files.createDirectories(path);
@@ -62,8 +69,8 @@ public record KeyFolder(Path path) {
     if (Files.exists(peerFile(name))) {
       throw new CliException(
           ExitCode.FAILED,
-          "'%s' exists; choose another name, or run 'mesh keys renew %s'"
-              .formatted(file(name), name));
+          "'%s' exists; choose another name, or run: mesh keys renew %s%s"
+              .formatted(file(name), name, dirOption()));
     }
     List<String> all = new ArrayList<>(hosts);
     all.add(name);
@@ -102,8 +109,8 @@ public record KeyFolder(Path path) {
     if (!Files.exists(authorityKey())) {
       throw new CliException(
           ExitCode.FAILED,
-          "'%s' has no CA; name its folder with --dir, or run 'mesh keys init' for a new mesh"
-              .formatted(path));
+          "'%s' has no CA; name its folder with --dir, or for a new mesh run: mesh keys init%s"
+              .formatted(path, dirOption()));
     }
     writeSecret(
         file(name), new Authority(KeyFile.read(authorityKey())).issue(name, hosts, lifetime));

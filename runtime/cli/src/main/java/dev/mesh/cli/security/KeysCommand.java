@@ -11,6 +11,7 @@ import dev.mesh.client.Urls;
 import dev.mesh.pbft.link.SigningKey;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.store.StoreException;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.security.RevokedKeys;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +55,11 @@ public final class KeysCommand {
         %s: the key of the CA. Keep it secret; no peer needs it.
         %s: the certificate of the CA. Give it to clients.
         %s: the keys of the first peer. Start it with: mesh up --secure=%s"""
-            .formatted(folder.authorityKey(), folder.authority(), first, first));
+            .formatted(
+                folder.authorityKey(),
+                folder.authority(),
+                first,
+                ShellWords.path(first.toString())));
   }
 
   @Command(

@@ -7,6 +7,11 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.TaskText;
+import dev.mesh.cli.job.UnhandledKinds;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.MeshClient;
+import dev.mesh.client.Urls;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.DurationText;
 import java.io.IOException;
@@ -159,9 +164,22 @@ public final class SubmitCommand implements Callable<Integer> {
     if (wait != null) {
       return WaitForEnd.submitAndPrint(mesh, task(), wait);
     }
-    JsonNode answer = mesh.client().post("/v1/tasks", task());
+    MeshClient client = mesh.client();
+    JsonNode answer = client.post("/v1/tasks", task());
     mesh.print(answer, answer.path("id").asText());
+    if (TaskText.status(answer).equals("queued")) {
+      warnIfUnhandled(client, answer.path("id").asText());
+    }
     return ExitCode.DONE;
+  }
+
+  private void warnIfUnhandled(MeshClient client, String taskId) {
+    try {
+      new UnhandledKinds(mesh.console())
+          .check(client.get("/v1/tasks?ids=" + Urls.encode(taskId)).path(0));
+    } catch (ClientException e) {
+      // The mesh has the task, so the command has succeeded.
+    }
   }
 
   private ObjectNode task() {

@@ -60,7 +60,7 @@ public final class TaskCommand implements Callable<Integer> {
       }
     }
     if (why) {
-      mesh.print(task, TaskText.explain(task));
+      mesh.print(task, TaskText.explain(WaitForEnd.withAddress(mesh, task)));
     } else {
       WaitForEnd.print(mesh, task);
     }

@@ -1,6 +1,7 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.client.AnyValue;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
@@ -9,6 +10,7 @@ import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Page;
 import dev.mesh.client.Urls;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.task.Tasks;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -42,6 +44,7 @@ public final class TasksCommand implements Callable<Integer> {
 
   @Option(
       names = "--after",
+      parameterConsumer = AnyValue.class,
       paramLabel = "ID",
       description =
           "List only tasks after this id, or after the cursor that the previous page has printed.")
@@ -50,7 +53,10 @@ public final class TasksCommand implements Callable<Integer> {
   @Option(names = "--group", description = "List only tasks of this group.")
   private String group;
 
-  @Option(names = "--kind", description = "List only tasks of this kind.")
+  @Option(
+      names = "--kind",
+      parameterConsumer = AnyValue.class,
+      description = "List only tasks of this kind.")
   private String kind;
 
   @Option(
@@ -98,7 +104,8 @@ public final class TasksCommand implements Callable<Integer> {
     }
     if (after != null) {
       console.report(
-          "mesh: there are more tasks; go on with --after %s, or raise --limit".formatted(after));
+          "mesh: there are more tasks; go on with %s, or raise --limit"
+              .formatted(ShellWords.option("--after", after)));
     }
     return ExitCode.DONE;
   }

@@ -1,9 +1,11 @@
 package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.persistence.Durations;
@@ -18,6 +20,9 @@ final class WaitForEnd {
    */
   private static final Duration MAX_POLL = Duration.ofSeconds(20);
 
+  /** The first wait, after which the user learns if no peer can run the task. */
+  private static final Duration FIRST_POLL = Duration.ofMillis(500);
+
   private WaitForEnd() {}
 
   /**
@@ -25,14 +30,22 @@ final class WaitForEnd {
    * the exit code.
    */
   static int awaitAndPrint(ClientOptions mesh, String id, Duration wait) {
-    JsonNode task = poll(mesh.client(), "/v1/tasks/" + Urls.encode(id), wait, TaskText::hasEnded);
+    long start = System.nanoTime();
+    MeshClient client = mesh.client();
+    String path = "/v1/tasks/" + Urls.encode(id);
+    Duration first = wait.isNegative() ? Duration.ZERO : Durations.min(wait, FIRST_POLL);
+    JsonNode task = client.get(path + "?wait=" + first, first);
+    if (!TaskText.hasEnded(task) && !first.isZero()) {
+      new UnhandledKinds(mesh.console()).check(task);
+      task = poll(client, path, wait.minusNanos(System.nanoTime() - start), TaskText::hasEnded);
+    }
     return printOutcome(mesh, id, task);
   }
 
   /** Submits a task, and goes on like {@link #awaitAndPrint}. A quick task takes one request. */
   static int submitAndPrint(ClientOptions mesh, JsonNode task, Duration wait) {
     long start = System.nanoTime();
-    Duration first = Durations.min(wait, MAX_POLL);
+    Duration first = Durations.min(wait, FIRST_POLL);
     JsonNode answer = mesh.client().post("/v1/tasks?wait=" + first, () -> task, first);
     String id = answer.path("id").asText();
     return TaskText.hasEnded(answer) && answer.has("history")
@@ -67,7 +80,14 @@ final class WaitForEnd {
     if (mesh.json()) {
       mesh.console().print(task);
     } else {
-      TaskText.print(mesh.console(), task);
+      TaskText.print(mesh.console(), withAddress(mesh, task));
     }
+  }
+
+  /** Returns a task whose {@code why} suggests commands that reach this mesh. */
+  static JsonNode withAddress(ClientOptions mesh, JsonNode task) {
+    return task.has("why")
+        ? task.<ObjectNode>deepCopy().put("why", mesh.withAddress(task.path("why").asText()))
+        : task;
   }
 }

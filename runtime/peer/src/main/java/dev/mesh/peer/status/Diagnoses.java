@@ -46,7 +46,7 @@ public final class Diagnoses {
                     new Finding(
                         "the shared memory of group %d is %d%% full"
                             .formatted(it.group(), (int) (PERCENT * it.share())),
-                        "delete entries that are not needed ('mesh kv usage' shows the size), or"
+                        "delete entries that are not needed ('mesh kv usage -n NAMESPACE' shows the size), or"
                             + " raise mesh.memory.max-keys and max-bytes at all peers"))
             .toList());
   }

@@ -1,5 +1,6 @@
 package dev.mesh.peer.status;
 
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;
@@ -53,7 +54,7 @@ final class FullKinds {
                 (int) (PERCENT * fullest.usedShare()),
                 effect,
                 others),
-        "add workers, or cancel tasks ('mesh tasks --kind %s --status queued' says why they wait); or free disk space, or raise mesh.tasks.max-open-bytes"
-            .formatted(fullest.name()));
+        "add workers, or cancel tasks ('mesh tasks %s --status queued' says why they wait); or free disk space, or raise mesh.tasks.max-open-bytes"
+            .formatted(ShellWords.option("--kind", fullest.name())));
   }
 }
