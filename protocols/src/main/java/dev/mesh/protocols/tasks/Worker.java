@@ -218,6 +218,21 @@ public final class Worker {
     return stop;
   }
 
+  /**
+   * Gives a running task back to the ledger if this peer stops, and otherwise does nothing.
+   *
+   * @return the runs to stop
+   */
+  public List<AwardId> giveBackIfStopping(AwardId run) {
+    List<AwardId> stop = new ArrayList<>();
+    Optional<HeldTask> item = find(run).filter(it -> stopping && it.result.isEmpty());
+    if (item.isPresent()) {
+      drop(item.get(), stop);
+      refuse(item.get().award, item.get().ledger, "the peer stops");
+    }
+    return stop;
+  }
+
   // ---- runs
 
   /**

@@ -212,6 +212,21 @@ class WorkerTest {
   }
 
   @Test
+  void givesOneRunningTaskBackOnlyWhenItStops() {
+    order(award("x", 1));
+    start("x", 1);
+    AwardId run = new AwardId("x", 1);
+    assertEquals(List.of(), worker.giveBackIfStopping(run));
+    worker.finish(queue::remove);
+    assertEquals(List.of(run), worker.giveBackIfStopping(run));
+    worker.ended(new Result("x", 1, 0, Outcome.FAILURE, Bytes.EMPTY), 0, 0);
+    WorkerReport report = worker.report(0, 0).orElseThrow();
+    assertEquals(List.of("x"), report.returned().stream().map(it -> it.id()).toList());
+    assertEquals(List.of(), report.results());
+    assertTrue(worker.hasFinished());
+  }
+
+  @Test
   void finishesItsRunningTaskAndReturnsTheOthers() {
     order(award("running", 1), award("queued", 2));
     start("running", 1);

@@ -212,7 +212,7 @@ final class TaskService {
 
   /** Starts to accept and run tasks. */
   Tasks start() {
-    Builtins.register(handlers, settings.tasks(), memory::namespace);
+    Builtins.register(handlers, settings.tasks(), memory::namespace, actors::giveBackIfStopping);
     Tasks tasks =
         new MeshTasks(
             ledgers.orElseThrow(), this::askNearestReplica, sessions, handlers, settings.tasks());

@@ -14,13 +14,13 @@ import dev.mesh.client.Urls;
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
+import dev.mesh.process.CannotRunException;
+import dev.mesh.process.ProcessGroup;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -36,15 +36,16 @@ import picocli.CommandLine.Spec;
     customSynopsis = "mesh lock [--shared | --permits=N] [--wait=DURATION] NAME -- CMD ARG...",
     description =
         "Run a command while holding a lock, and return its exit code. The command gets the fencing"
-            + " token in MESH_TOKEN, and the session in MESH_SESSION. If the lock is lost, the"
-            + " command is stopped.")
+            + " token in MESH_TOKEN, and the session in MESH_SESSION. If the lock is lost, or this"
+            + " process is killed, the command is stopped.")
 public final class LockCommand implements Callable<Integer> {
   /** The time that a command is given to exit after a signal, before it is killed. */
-  private static final long STOP_MILLIS = 5_000;
+  private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
   /**
-   * After the lock is lost, the command must exit within 1/20 of the session's time-out, or it is
-   * killed. This time is half of the safety margin in {@code SessionLease}.
+   * After the lock is lost or this process is killed, the command must exit within 1/20 of the
+   * session's time-out, or it is killed. This time is half of the safety margin in {@code
+   * SessionLease}.
    */
   private static final int LOST_FRACTION = 20;
 
@@ -105,10 +106,10 @@ public final class LockCommand implements Callable<Integer> {
   private Duration timeout;
 
   /** The running command; empty while this process waits for the lock. Guarded by this object. */
-  private Optional<Process> running = Optional.empty();
+  private Optional<ProcessGroup> running = Optional.empty();
 
-  /** Whether this process is shutting down after a signal. Guarded by this object. */
-  private boolean isStopping;
+  /** Whether this process is shutting down after a signal. */
+  private volatile boolean isStopping;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -134,7 +135,7 @@ public final class LockCommand implements Callable<Integer> {
 
   private synchronized void onSignal(RemoteSession session) {
     isStopping = true;
-    running.ifPresent(process -> stop(process, STOP_MILLIS));
+    running.ifPresent(group -> group.stop(STOP_GRACE));
     session.close();
   }
 
@@ -186,50 +187,55 @@ public final class LockCommand implements Callable<Integer> {
     }
   }
 
-  private synchronized Process start(RemoteSession session, String token) {
+  private synchronized ProcessGroup start(RemoteSession session, String token) {
     checkAlive(session);
     if (isStopping) {
       throw Pause.interrupted();
     }
-    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    ProcessBuilder builder = new ProcessBuilder(command);
     // The fencing token takes the place of an HTTP token in the deprecated variable.
     mesh.oldToken().ifPresent(old -> builder.environment().put("MESH_HTTP_TOKEN", old));
     builder.environment().put("MESH_TOKEN", token);
     builder.environment().put("MESH_SESSION", session.id());
     try {
-      running = Optional.of(builder.start());
+      running = Optional.of(ProcessGroup.startInForeground(builder, lostGrace(session)));
       return running.get();
+    } catch (CannotRunException e) {
+      throw CliException.wrongUsage(e.getMessage());
     } catch (IOException e) {
       throw CliException.wrongUsage("cannot run the command: " + Failures.describe(e));
     }
   }
 
-  /** Returns the exit code of the command. Stops the command if the lock is lost. */
-  private static int awaitEnd(Process process, RemoteSession session) throws InterruptedException {
-    while (!process.waitFor(
-        Math.min(session.remainingMillis(), CHECK_MILLIS), TimeUnit.MILLISECONDS)) {
-      if (!session.isAlive()) {
-        stop(process, session.timeout().toMillis() / LOST_FRACTION);
-        throw new CliException(
-            ExitCode.NO_QUORUM, "the lock was lost, and the command was stopped");
+  /**
+   * Returns the exit code of the command, once its background processes have ended, too. Stops the
+   * command if the lock is lost.
+   */
+  private int awaitEnd(ProcessGroup group, RemoteSession session) throws InterruptedException {
+    try {
+      while (!group.awaitExit(Math.min(session.remainingMillis(), CHECK_MILLIS))) {
+        if (!session.isAlive()) {
+          throw new CliException(
+              ExitCode.NO_QUORUM, "the lock was lost, and the command was stopped");
+        }
       }
+      finish(group, session);
+      return group.exitCode();
+    } finally {
+      group.stop(lostGrace(session));
     }
-    return process.exitValue();
   }
 
-  /**
-   * Asks the command to exit. If the command is still running after {@code millis}, kills it and
-   * all its child processes.
-   */
-  private static void stop(Process process, long millis) {
-    List<ProcessHandle> all = new ArrayList<>(List.of(process.toHandle()));
-    process.descendants().forEach(all::add);
-    process.destroy();
-    try {
-      process.waitFor(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  /** Ends the background processes while the lock is sure to be held. */
+  private void finish(ProcessGroup group, RemoteSession session) {
+    if (isStopping) {
+      group.stop(Durations.min(STOP_GRACE, Duration.ofMillis(session.remainingMillis())));
+    } else {
+      group.finish(Durations.min(STOP_GRACE, Duration.ofMillis(session.remainingMillis() / 2)));
     }
-    all.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  private static Duration lostGrace(RemoteSession session) {
+    return session.timeout().dividedBy(LOST_FRACTION);
   }
 }

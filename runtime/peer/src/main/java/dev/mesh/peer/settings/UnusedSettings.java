@@ -117,7 +117,7 @@ public final class UnusedSettings {
   private void findDependent() {
     needs("node.leave-timeout", "node.leave-on-stop");
     needs("tasks.readable-folders", "security.keys");
-    needs("tasks.exec.environment tasks.exec.timeout", "tasks.exec.allow");
+    needs("tasks.exec.environment tasks.exec.settable tasks.exec.timeout", "tasks.exec.allow");
     needs("tasks.notify.secret", "tasks.notify.hosts");
     needs("pbft.bind-host pbft.view-change-timeout", "pbft.trust-list");
     rule(

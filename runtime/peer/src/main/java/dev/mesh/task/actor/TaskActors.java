@@ -10,6 +10,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
@@ -204,6 +205,11 @@ public final class TaskActors {
   /** Gives all open tasks back to the ledgers, because this peer stops. */
   public void giveBack() {
     router.tellWorker(WorkerActor.Command.GIVE_BACK);
+  }
+
+  /** Gives one task back to its ledger and interrupts its handler, but only if this peer stops. */
+  public void giveBackIfStopping(AwardId run) {
+    router.tellWorker(new WorkerActor.GiveBackIfStopping(run));
   }
 
   public WorkerLoad load() {

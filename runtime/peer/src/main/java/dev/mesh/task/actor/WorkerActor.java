@@ -2,6 +2,7 @@ package dev.mesh.task.actor;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Worker;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.service.Executions;
@@ -28,6 +29,9 @@ final class WorkerActor extends BatchingActor {
 
   /** Takes no new tasks, and completes {@code done} at {@link Worker#hasFinished}. */
   record Finish(CompletableFuture<Void> done) implements TaskMessage {}
+
+  /** See {@link Worker#giveBackIfStopping}. */
+  record GiveBackIfStopping(AwardId run) implements TaskMessage {}
 
   enum Command implements TaskMessage {
     /** Gives all open tasks back to the ledgers, because this peer stops. */
@@ -88,6 +92,9 @@ final class WorkerActor extends BatchingActor {
     } else if (message == Command.GIVE_BACK) {
       runs.drain();
       worker.giveBack().forEach(executions::stop);
+    } else if (message instanceof GiveBackIfStopping it) {
+      runs.drain();
+      worker.giveBackIfStopping(it.run()).forEach(executions::stop);
     } else if (message == TaskMessage.Tidy.NOW) {
       worker.tick(MeshClock.monotonicMillis());
     }

@@ -2,6 +2,7 @@ package dev.mesh.task.builtin;
 
 import dev.mesh.memory.Memory;
 import dev.mesh.protocols.DurationText;
+import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.service.Handlers;
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Registers the built-in kinds. */
@@ -20,16 +22,21 @@ public final class Builtins {
    * Registers the built-in kinds; {@code exec} only where {@code settings} allow it.
    *
    * @param memory returns a namespace of the shared memory
+   * @param giveBackIfStopping gives a task back and interrupts its handler, if this peer stops
    */
   public static void register(
-      Handlers handlers, TaskSettings settings, Function<String, Memory> memory) {
+      Handlers handlers,
+      TaskSettings settings,
+      Function<String, Memory> memory,
+      Consumer<AwardId> giveBackIfStopping) {
     handlers.put("echo", context -> CompletableFuture.completedFuture(context.payload()));
     handlers.put("sleep", Builtins::sleep);
     FileKinds files = new FileKinds(settings.readableFolders());
     handlers.put("sha256", files::sha256);
     handlers.put("wordcount", files::wordCount);
     if (!settings.exec().allowed().isEmpty()) {
-      handlers.put("exec", new ExecKind(settings.exec(), settings.maxPayload(), memory));
+      handlers.put(
+          "exec", new ExecKind(settings.exec(), settings.maxPayload(), memory, giveBackIfStopping));
     }
   }
 

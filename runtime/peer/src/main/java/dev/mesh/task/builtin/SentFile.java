@@ -4,16 +4,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Memory;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * A file that the submitter has attached to a task. Its chunks are in a namespace of the shared
@@ -21,12 +20,12 @@ import java.util.stream.Stream;
  * {@link #close} deletes.
  */
 final class SentFile implements AutoCloseable {
-  private final Path folder;
+  private final TemporaryFolder folder;
   private final Path path;
 
-  private SentFile(Path folder, Path path) {
+  private SentFile(TemporaryFolder folder, Bytes name) {
     this.folder = folder;
-    this.path = path;
+    this.path = folder.resolve(name);
   }
 
   /**
@@ -36,12 +35,12 @@ final class SentFile implements AutoCloseable {
    * @param memory returns a namespace of the shared memory
    */
   static SentFile fetch(JsonNode file, Function<String, Memory> memory) throws IOException {
-    String name = file.path("name").asText();
-    if (name.isEmpty() || name.contains("/") || name.equals("..")) {
+    Bytes rawName = ExecPayload.word(file.path("name"), "the name of the file");
+    String name = rawName.asUtf8();
+    if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
       throw new PermanentFailure("'" + name + "' is not the name of a file");
     }
-    Path folder = Files.createTempDirectory("mesh-file-");
-    SentFile sent = new SentFile(folder, folder.resolve(name));
+    SentFile sent = new SentFile(TemporaryFolder.create("mesh-file-"), rawName);
     try (OutputStream out = Files.newOutputStream(sent.path)) {
       Memory chunks = memory.apply(file.path("namespace").asText());
       for (int i = 0; i < file.path("chunks").asInt(); i++) {
@@ -69,17 +68,13 @@ final class SentFile implements AutoCloseable {
     }
   }
 
-  Path path() {
-    return path;
+  Bytes path() {
+    return TemporaryFolder.bytesOf(path);
   }
 
   /** Deletes the folder, with everything that the command has left there. */
   @Override
-  public void close() throws IOException {
-    try (Stream<Path> paths = Files.walk(folder)) {
-      for (Path each : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(each);
-      }
-    }
+  public void close() {
+    folder.close();
   }
 }

@@ -33,7 +33,7 @@ class BuiltinsTest {
   @TempDir private Path folder;
 
   BuiltinsTest() {
-    Builtins.register(handlers, settings("allow = [\"*\"]"), name -> memory);
+    Builtins.register(handlers, settings("allow = [\"*\"]"), name -> memory, run -> {});
   }
 
   private static TaskSettings settings(String exec) {
@@ -99,7 +99,8 @@ class BuiltinsTest {
 
   @Test
   void execRunsOnlyTheAllowedProgramsWithTheAllowedVariables() throws Exception {
-    Builtins.register(handlers, settings("allow = [env], environment = [PATH]"), name -> memory);
+    Builtins.register(
+        handlers, settings("allow = [env], environment = [PATH]"), name -> memory, run -> {});
 
     JsonNode result = Json.MAPPER.readTree(run("exec", "{\"command\": [\"env\"]}"));
     assertEquals("PATH=" + System.getenv("PATH") + "\n", result.get("stdout").asText());
@@ -111,7 +112,8 @@ class BuiltinsTest {
 
   @Test
   void execKillsAProgramThatTakesTooLong() {
-    Builtins.register(handlers, settings("allow = [sleep], timeout = 100ms"), name -> memory);
+    Builtins.register(
+        handlers, settings("allow = [sleep], timeout = 100ms"), name -> memory, run -> {});
 
     PermanentFailure failure =
         assertThrows(
@@ -192,12 +194,12 @@ class BuiltinsTest {
   @Test
   void offersExecOnlyIfItIsAllowed() {
     Handlers others = new Handlers(() -> {});
-    Builtins.register(others, settings(""), name -> memory);
+    Builtins.register(others, settings(""), name -> memory, run -> {});
     assertFalse(others.kinds().contains("exec"));
     assertTrue(handlers.kinds().contains("exec"));
   }
 
-  private record Context(String kind, String text) implements TaskContext {
+  record Context(String kind, String text) implements TaskContext {
     @Override
     public String id() {
       return "t1";
@@ -270,7 +272,8 @@ class BuiltinsTest {
     Builtins.register(
         handlers,
         TaskSettings.of(ConfigFactory.parseMap(secure).withFallback(ConfigFactory.load())),
-        name -> memory);
+        name -> memory,
+        run -> {});
 
     assertEquals(
         run("sha256", "x"), run("sha256", quoted(Files.copy(secret, open.resolve("copy")))));
