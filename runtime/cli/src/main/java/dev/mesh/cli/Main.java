@@ -5,6 +5,7 @@ import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.Hints;
 import dev.mesh.cli.client.PlainText;
 import dev.mesh.cli.client.Terminal;
 import dev.mesh.cli.coordination.DecisionCommand;
@@ -173,9 +174,12 @@ public final class Main implements Runnable {
 
   private static int reportFailure(
       Exception e, CommandLine command, CommandLine.ParseResult parseResult) {
-    boolean isForUsers = e instanceof CliException || e instanceof ClientException;
-    Console.of(command.getCommandSpec())
-        .report("mesh: " + (isForUsers ? e.getMessage() : Failures.describe(e)));
+    CommandSpec spec = command.getCommandSpec();
+    String message = e instanceof CliException ? e.getMessage() : Failures.describe(e);
+    if (e instanceof ClientException) {
+      message = Hints.withAddress(spec, e.getMessage());
+    }
+    Console.of(spec).report("mesh: " + message);
     return ExitCode.of(e);
   }
 

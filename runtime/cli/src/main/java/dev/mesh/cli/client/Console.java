@@ -96,11 +96,6 @@ public final class Console {
     write(err, PlainText.of(line));
   }
 
-  /** Prints what a task's command has written to its standard error. */
-  public void reportData(String data) {
-    write(err, live ? PlainText.withColours(data) : data);
-  }
-
   /**
    * Prints what a command has written to its two streams, with no other output in between. A pipe
    * or a file gets exactly these bytes. A terminal gets text with colours, and a final line end.

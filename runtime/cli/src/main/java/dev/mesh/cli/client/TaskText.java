@@ -1,10 +1,8 @@
 package dev.mesh.cli.client;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /** Reads the JSON of a task, and prints it in human-readable form. */
@@ -29,21 +27,6 @@ public final class TaskText {
   /** Returns the result as text, or as base64 if it is not UTF-8. */
   public static String result(JsonNode task) {
     return task.path("result").asText(task.path("resultBase64").asText());
-  }
-
-  /**
-   * Returns the output of a command: {@code stdout} and {@code stderr} of a task of kind {@code
-   * exec}.
-   */
-  public static Optional<JsonNode> commandOutput(JsonNode task) {
-    if (!task.path("kind").asText().equals("exec")) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(Console.MAPPER.readTree(result(task))).filter(JsonNode::isObject);
-    } catch (JsonProcessingException e) {
-      return Optional.empty();
-    }
   }
 
   /** Returns why a task has no result. */

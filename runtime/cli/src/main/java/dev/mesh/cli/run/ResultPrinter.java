@@ -73,7 +73,7 @@ final class ResultPrinter {
     String id = task.path("id").asText();
     if (command.lackedFolder() && !hasToldOfFolder.getAndSet(true)) {
       console.report(
-          "mesh: peer %s lacks the working folder, so commands run in an empty folder there; choose another with --workdir, or send the files with --each and --send"
+          "mesh: peer %s lacks the working folder, so each command runs there in an empty folder that is deleted afterwards; choose another with --workdir, or send the files with --each and --send"
               .formatted(task.path("peer").asText()));
     }
     if (command.stored().isPresent()) {

@@ -11,6 +11,7 @@ import dev.mesh.cli.Main;
 import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.node.TestNode;
+import dev.mesh.protocols.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -71,7 +72,7 @@ class LikeXargsTest {
   @TempDir private Path folder;
   private final Random random = new Random(SEED);
 
-  private record Outcome(int exitCode, byte[] stdout, String stderr, String files) {}
+  private record Outcome(int exitCode, Bytes stdout, String stderr, String files) {}
 
   @BeforeAll
   static void startPeer() {
@@ -94,7 +95,7 @@ class LikeXargsTest {
   @Test
   void outputKeepsItsBytesAtAnySize() throws Exception {
     Outcome mesh = compare(outputs(), "cat ../$1.out; cat ../$1.err >&2; echo $1 > $1");
-    assertTrue(mesh.stdout().length > 400_000);
+    assertTrue(mesh.stdout().length() > 400_000);
     assertNothingStored();
   }
 
@@ -106,7 +107,7 @@ class LikeXargsTest {
     Outcome mesh = mesh(inputs, script, "--retries=1");
 
     assertEquals(ExitCode.SOME_FAILED, mesh.exitCode());
-    assertArrayEquals(xargs.stdout(), mesh.stdout(), "seed " + SEED);
+    assertArrayEquals(xargs.stdout().toArray(), mesh.stdout().toArray(), "seed " + SEED);
     assertEquals(xargs.files(), mesh.files());
     for (String input : inputs) {
       String written = Files.readString(folder.resolve(input + ".err"), ISO_8859_1);
@@ -130,7 +131,7 @@ class LikeXargsTest {
     OutputStream closed = OutputStream.nullOutputStream();
     closed.close();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    assertFalse(run(folder, write(List.of("a")), "echo $1", closed, err) == ExitCode.DONE);
+    assertEquals(ExitCode.FAILED, run(folder, write(List.of("a")), "echo $1", closed, err));
     TestNode.assertHas("cannot write to standard output", err.toString(UTF_8));
   }
 
@@ -184,7 +185,7 @@ class LikeXargsTest {
     Outcome mesh = mesh(inputs, script);
     assertEquals(0, xargs.exitCode(), xargs::stderr);
     assertEquals(0, mesh.exitCode(), mesh::stderr);
-    assertArrayEquals(xargs.stdout(), mesh.stdout(), "seed " + SEED);
+    assertArrayEquals(xargs.stdout().toArray(), mesh.stdout().toArray(), "seed " + SEED);
     assertArrayEquals(
         xargs.stderr().getBytes(ISO_8859_1), mesh.stderr().getBytes(ISO_8859_1), "seed " + SEED);
     assertEquals(xargs.files(), mesh.files(), "seed " + SEED);
@@ -201,7 +202,8 @@ class LikeXargsTest {
             .redirectError(err.toFile())
             .start();
     byte[] out = xargs.getInputStream().readAllBytes();
-    return new Outcome(xargs.waitFor(), out, Files.readString(err, ISO_8859_1), files(place));
+    return new Outcome(
+        xargs.waitFor(), Bytes.wrap(out), Files.readString(err, ISO_8859_1), files(place));
   }
 
   private Outcome mesh(List<String> inputs, String script, String... options) throws Exception {
@@ -209,7 +211,8 @@ class LikeXargsTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     int exitCode = run(place, write(inputs), script, out, err, options);
-    return new Outcome(exitCode, out.toByteArray(), err.toString(ISO_8859_1), files(place));
+    return new Outcome(
+        exitCode, Bytes.wrap(out.toByteArray()), err.toString(ISO_8859_1), files(place));
   }
 
   private static int run(

@@ -25,12 +25,17 @@ import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class ExecOutputTest {
@@ -53,6 +58,7 @@ class ExecOutputTest {
                           3, 0, 100, usages.isEmpty() ? 0 : usages.remove(), GROUP_BYTES))
                   : method.invoke(chunks, arguments));
 
+  private final AtomicBoolean hasPrinted = new AtomicBoolean();
   private int attempt = 1;
 
   private static <T> T proxy(Class<T> type, InvocationHandler handler) {
@@ -69,6 +75,7 @@ class ExecOutputTest {
                   case "id" -> "t";
                   case "attempt" -> number;
                   case "token" -> 8L + number;
+                  case "print" -> hasPrinted.getAndSet(true);
                   default -> null;
                 });
     return new ExecOutput(context, wanted, 256 * 1024, name -> memory);
@@ -185,6 +192,19 @@ class ExecOutputTest {
       assertEquals(
           "too slow\n{\"cwdMissing\":true,\"stdout\":\"so far\",\"stderr\":\"\",\"truncated\":false}",
           output.failure("too slow", true).getMessage());
+    }
+  }
+
+  @Test
+  void succeedsWhileADaemonHoldsThePipeOpen() throws Exception {
+    Pipe pipe = Pipe.open();
+    try (ExecOutput output = output(WHOLE);
+        Pipe.SinkChannel daemon = pipe.sink()) {
+      daemon.write(ByteBuffer.wrap(utf8("started")));
+      output.read(Channels.newInputStream(pipe.source()), InputStream.nullInputStream());
+      Awaitility.await().atMost(Duration.ofMinutes(1)).untilTrue(hasPrinted);
+      JsonNode result = Json.MAPPER.readTree(output.result("job", 0, false));
+      assertEquals("started", result.get("stdout").asText());
     }
   }
 
