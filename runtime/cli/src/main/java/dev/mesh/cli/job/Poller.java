@@ -7,11 +7,9 @@ import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
@@ -30,15 +28,12 @@ final class Poller {
 
   private static final int MAX_TASKS = 50;
 
-  /** The most characters of the ids in one request, whose URL has them. */
-  private static final int MAX_CHARS = 1_500;
-
   private final MeshClient client;
   private final OpenTasks open;
   private final int threadCount;
   private final int tasksPerRequest;
   private final ExecutorService threads = Executors.newCachedThreadPool(Job::daemon);
-  private final LinkedBlockingQueue<String> toPoll = new LinkedBlockingQueue<>();
+  private final PollQueue queue = new PollQueue(System.nanoTime());
   private final AtomicReference<RuntimeException> failure = new AtomicReference<>();
 
   /**
@@ -61,8 +56,9 @@ final class Poller {
     threads.shutdownNow();
   }
 
-  void add(String id) {
-    toPoll.add(id);
+  synchronized void add(List<String> ids) {
+    ids.forEach(queue::add);
+    notifyAll();
   }
 
   /** Throws the failure that has ended a thread, if there is one. */
@@ -87,35 +83,41 @@ final class Poller {
     }
   }
 
-  /** Waits for an accepted task, then returns as many accepted tasks as fit into one request. */
-  private List<String> next() throws InterruptedException {
-    List<String> ids = new ArrayList<>();
-    int length = 0;
-    for (String id = toPoll.take();
-        id != null;
-        id = ids.size() < tasksPerRequest ? toPoll.poll() : null) {
-      length += Urls.encode(id).length() + 1;
-      if (!ids.isEmpty() && length > MAX_CHARS) {
-        toPoll.add(id);
-        break;
+  private synchronized List<PollQueue.Entry> next() throws InterruptedException {
+    while (true) {
+      List<PollQueue.Entry> tasks = queue.take(tasksPerRequest, System.nanoTime());
+      if (!tasks.isEmpty()) {
+        return tasks;
       }
-      ids.add(id);
+      wait(WAIT.toMillis());
     }
-    return ids;
   }
 
-  private void poll(List<String> ids) {
-    String names = ids.stream().map(Urls::encode).collect(Collectors.joining(","));
-    for (JsonNode task : client.get("/v1/tasks?ids=" + names + "&wait=" + WAIT, WAIT)) {
-      String id = task.path("id").asText();
+  private void poll(List<PollQueue.Entry> tasks) {
+    String ids = tasks.stream().map(it -> Urls.encode(it.id())).collect(Collectors.joining(","));
+    JsonNode answers = client.get("/v1/tasks?ids=" + ids + "&wait=" + WAIT, WAIT);
+    requeue(tasks, answers);
+    for (JsonNode task : answers) {
       if (!task.has("status")) {
-        open.lost(id, task.path("message").asText());
+        open.lost(task.path("id").asText(), task.path("message").asText());
       } else if (TaskText.hasEnded(task)) {
         open.ended(task);
       } else {
         open.isStillOpen(task);
-        toPoll.add(id);
       }
     }
+  }
+
+  private synchronized void requeue(List<PollQueue.Entry> tasks, JsonNode answers) {
+    for (int i = 0; i < tasks.size(); i++) {
+      JsonNode task = answers.path(i);
+      if (!TaskText.status(task).equals("queued")) {
+        queue.hasStarted(tasks.get(i));
+      }
+      if (task.has("status") && !TaskText.hasEnded(task)) {
+        queue.putBack(tasks.get(i));
+      }
+    }
+    notifyAll();
   }
 }

@@ -67,15 +67,17 @@ final class Submitter {
       List<JsonNode> answers = send(() -> client.postLines(path, tasks));
       boolean mayRetry = System.nanoTime() - start < retryTimeout.toNanos();
       left = new ArrayList<>();
+      List<String> toPoll = new ArrayList<>();
       for (int i = 0; i < answers.size(); i++) {
         String refusal = refusal(answers.get(i));
         if ((mayRetry && RETRIED_ERRORS.contains(refusal))
             || (refusal.equals("conflict") && onConflict.test(tasks.get(i)))) {
           left.add(tasks.get(i));
-        } else {
-          handleAnswer(id(tasks.get(i)), answers.get(i));
+        } else if (!reportIfFinal(id(tasks.get(i)), answers.get(i))) {
+          toPoll.add(id(tasks.get(i)));
         }
       }
+      poller.add(toPoll);
       if (mayRetry && answers.stream().map(Submitter::refusal).anyMatch(RETRIED_ERRORS::contains)) {
         Pause.millis(Job.PAUSE_MILLIS);
       }
@@ -87,18 +89,21 @@ final class Submitter {
     return answer.has("status") ? "" : answer.path("error").asText();
   }
 
-  /** Reports a quick task at once. Without a wait, a peer sends only the id and the status. */
-  private void handleAnswer(String id, JsonNode answer) {
+  /**
+   * Returns false if the task must be polled. Without a wait, a peer sends only the id and the
+   * status.
+   */
+  private boolean reportIfFinal(String id, JsonNode answer) {
     if (!answer.has("status")) {
       open.refused(id, answer);
-      return;
+      return true;
     }
     open.accepted(id);
-    if (TaskText.hasEnded(answer) && answer.has("kind")) {
+    boolean isFinal = TaskText.hasEnded(answer) && answer.has("kind");
+    if (isFinal) {
       open.ended(answer);
-    } else {
-      poller.add(id);
     }
+    return isFinal;
   }
 
   void retry(String id) {
@@ -106,7 +111,7 @@ final class Submitter {
     try {
       send(() -> client.post(path(id) + "/retry", Console.MAPPER.createObjectNode()));
       open.accepted(id);
-      poller.add(id);
+      poller.add(List.of(id));
     } catch (ClientException e) {
       if (ExitCode.of(e) != ExitCode.FAILED) {
         throw e;
