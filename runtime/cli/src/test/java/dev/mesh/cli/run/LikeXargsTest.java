@@ -30,12 +30,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the same awkward inputs through {@code mesh run -k} and through xargs, each in a folder of
- * its own, and compares the bytes and the files. {@code -Dseed=N} draws other inputs.
+ * its own, and compares the bytes and the files. {@code -Dmesh.sim.seed=N} draws other inputs.
  *
  * <p>In this class, each character of a string stands for one byte.
  */
 class LikeXargsTest {
-  private static final long SEED = Long.getLong("seed", 1);
+  private static final long SEED = Long.getLong("mesh.sim.seed", 1);
 
   private static final List<String> NAME_PARTS =
       List.of(
