@@ -16,18 +16,25 @@ import java.util.regex.Pattern;
  * name of a file that exists. Not thread-safe.
  */
 final class ListCheck {
-  private record Cause(Predicate<String> test, String problem, String remedy) {
+  private record Cause(Predicate<Line> test, String problem, String remedy) {
     Cause(String regex, String problem, String remedy) {
-      this(Pattern.compile(regex).asPredicate(), problem, remedy);
+      this(finds(Pattern.compile(regex)), problem, remedy);
+    }
+
+    private static Predicate<Line> finds(Pattern pattern) {
+      return line -> pattern.matcher(line.text()).find();
     }
   }
 
   private static final String AS_TEXT = "if it comes from a spreadsheet, save one column as text";
+  private static final Pattern TABLE = Pattern.compile("(?i)\\.[ct]sv$");
+  private static final Pattern CELLS = Pattern.compile("^[^\",;\t]+[,;\t]");
   private static final List<Cause> CAUSES =
       List.of(
-          new Cause(text -> !RawText.isUtf8(text), "is not UTF-8", "save the list as UTF-8"),
-          new Cause("^\".*\"$", "is in quotes", "remove them if a spreadsheet has added them"),
+          new Cause(line -> !RawText.isUtf8(line.text()), "is not UTF-8", "save the list as UTF-8"),
+          new Cause("^\"", "is in quotes", "remove them if a spreadsheet has added them"),
           new Cause("[,;]$|^[,;]|^sep=.$", "has a separator of cells at its edge", AS_TEXT),
+          new Cause(ListCheck::hasCells, "has several cells", AS_TEXT),
           new Cause("^\\h|\\h$", "begins or ends with a blank", "remove it if it is not meant"));
 
   private final List<Cause> unnamed = new ArrayList<>(CAUSES);
@@ -39,7 +46,7 @@ final class ListCheck {
 
   void check(Line line) {
     for (Cause cause : unnamed) {
-      if (cause.test().test(line.text()) && !isFile(line.text())) {
+      if (cause.test().test(line) && !isFile(line.text())) {
         warn.accept(
             "%s: the line '%.100s' %s, and the command gets it so; %s"
                 .formatted(line.place(), line.text(), cause.problem(), cause.remedy()));
@@ -47,6 +54,10 @@ final class ListCheck {
         return;
       }
     }
+  }
+
+  private static boolean hasCells(Line line) {
+    return TABLE.matcher(line.source()).find() && CELLS.matcher(line.text()).find();
   }
 
   private static boolean isFile(String name) {

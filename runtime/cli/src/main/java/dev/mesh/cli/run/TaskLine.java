@@ -42,7 +42,7 @@ final class TaskLine {
     } else if (json.startsWith("{") && !json.endsWith("}")) {
       return "; each line must be one whole task that ends with }, as jq -c writes it";
     } else if (!json.startsWith("{")) {
-      return "; for a list of inputs, use: mesh run -a FILE -- CMD";
+      return "; the file may hold only tasks, and no title or comment. For a list of inputs, use: mesh run -a FILE -- CMD";
     }
     return "";
   }

@@ -90,6 +90,15 @@ class InputsTest {
   }
 
   @Test
+  void saysThatARowOfATableIsOneInput() throws IOException {
+    assertEquals(List.of("x a,b"), lines("-a", file("a,b"), "--", "x"));
+    assertEquals("", warnings.toString());
+    Path table = Files.writeString(folder.resolve("list.csv"), "a,b");
+    assertEquals(List.of("x a,b"), lines("-a", table.toString(), "--", "x"));
+    assertTrue(warnings.toString().contains("several cells"), warnings::toString);
+  }
+
+  @Test
   void doesNotDoubtTheNameOfAFile() throws IOException {
     Path odd = Files.createFile(folder.resolve("odd "));
     assertEquals(1, lines("-a", file(odd.toString()), "--", "x").size());
