@@ -34,6 +34,8 @@ import java.util.TreeSet;
  *   <li>how updates spread: {@link HealthBroadcasts};
  *   <li>how this peer refutes an accusation: {@link OwnIncarnation};
  *   <li>cut links: {@link LinkStateTable}, and {@link StoppedPeers};
+ *   <li>probes of a peer that may only be busy: {@link ObservedPeer#markProbeHeard};
+ *   <li>when the connections to a silent peer are replaced: {@link ReconnectTimer};
  *   <li>longer time-outs while this peer is slow: {@link LocalHealth};
  *   <li>pauses of this process: {@link PauseDetector};
  *   <li>false accusers: {@link FalseAccusations};
@@ -70,6 +72,9 @@ public final class FailureDetector {
 
     record Received(long nowNanos, Heartbeat message) implements Input {}
 
+    /** A {@link Effect.Probe} of another peer has arrived, or the answer to one of this peer. */
+    record ProbeHeard(long nowNanos, PeerId from) implements Input {}
+
     /**
      * This peer may write from now on, or may no longer write. The detector reports the change to
      * the other peers.
@@ -80,6 +85,12 @@ public final class FailureDetector {
   /** The messages that the host has to send, and the findings of the detector. */
   public sealed interface Effect {
     record Send(PeerId to, Heartbeat message) implements Effect {}
+
+    /** Ask for a sign of life over another channel than that of the heartbeats. */
+    record Probe(PeerId to) implements Effect {}
+
+    /** Replace the connections to a silent peer, so that they work at once after a repair. */
+    record Reconnect(PeerId to) implements Effect {}
 
     /**
      * The peer is up: it was seen for the first time, has restarted, or has refuted an accusation.
@@ -170,6 +181,8 @@ public final class FailureDetector {
       meet(it.peer(), Incarnation.first(it.life()), now);
     } else if (input instanceof Input.Received it) {
       receive(it.message(), now);
+    } else if (input instanceof Input.ProbeHeard it) {
+      Optional.ofNullable(observed.get(it.from())).ifPresent(peer -> peer.markProbeHeard(now));
     } else if (input instanceof Input.VerdictChanged it) {
       links.updateWritable(it.writable());
     } else {
@@ -276,6 +289,8 @@ public final class FailureDetector {
     }
     pauses.checkAnswers(observed.all()); // a peer that observes no other needs no answer
     reportLinks(now);
+    observed.tickReconnects(now).forEach(peer -> effects.add(new Effect.Reconnect(peer)));
+    observed.toProbe(now).forEach(peer -> effects.add(new Effect.Probe(peer)));
     boolean pingAll =
         isIntervalOver || !pauses.hasRecovered() || broadcasts.hasUrgentNews() || links.hasNews();
     observed.forEach((id, peer) -> check(id, peer, pingAll, now));

@@ -25,6 +25,9 @@ public record HeartbeatSettings(Duration interval, Duration timeout) {
   /** The number of ticks in an interval. */
   static final int TICKS = 4;
 
+  /** How long processor load alone may silence a peer, whatever the time-out is. */
+  static final Duration BUSY_SILENCE = Duration.ofSeconds(5);
+
   public HeartbeatSettings {
     if (interval.toMillis() < TICKS || timeout.compareTo(interval) <= 0) {
       throw new IllegalArgumentException(
@@ -51,5 +54,14 @@ public record HeartbeatSettings(Duration interval, Duration timeout) {
    */
   public Duration agreement() {
     return interval.plus(tick()).multipliedBy(2);
+  }
+
+  /**
+   * Returns how long a peer stays in the cluster after its links count as cut, which they do after
+   * half the time-out. A peer that is only busy is heard again before its removal.
+   */
+  public Duration removalDelay() {
+    Duration delay = BUSY_SILENCE.minus(timeout.dividedBy(2));
+    return delay.isNegative() ? Duration.ZERO : delay;
   }
 }

@@ -10,11 +10,19 @@ final class ObservedPeer {
   /** The weight of a new value in the mean latency, as in TCP's round-trip time (RFC 6298). */
   private static final double NEW_VALUE_WEIGHT = 1.0 / 8;
 
+  /** Probes count for this long after the peer's last message. */
+  private static final long PROBES_COUNT_NANOS = HeartbeatSettings.BUSY_SILENCE.toNanos();
+
+  private static final long NEVER = Long.MIN_VALUE / 2;
+
   /** When there was last a sign of life: a message from the peer, or an update that it is up. */
   private long aliveAt;
 
   /** When the last message from the peer arrived. A new peer counts as heard at first. */
   private long messageAt;
+
+  /** When a probe or its answer last counted as a sign of life. */
+  private long probeHeardAt = NEVER;
 
   private long pingedAt;
 
@@ -28,6 +36,8 @@ final class ObservedPeer {
    * suspected.
    */
   private final TreeMap<PeerId, Long> confirmations = new TreeMap<>();
+
+  private final ReconnectTimer reconnects = new ReconnectTimer();
 
   ObservedPeer(long nowNanos) {
     aliveAt = nowNanos;
@@ -50,14 +60,36 @@ final class ObservedPeer {
    * just started.
    */
   void awaitFirstMessage() {
-    messageAt = Long.MIN_VALUE / 2;
+    messageAt = NEVER;
+    probeHeardAt = NEVER;
+  }
+
+  boolean needsProbe(long nowNanos) {
+    return owesAnswer() && mayBeBusy(nowNanos);
+  }
+
+  /**
+   * Counts a probe or its answer as a sign of life. On a loaded machine, one busy thread can hold
+   * up all heartbeats of a peer that is otherwise at work. Probes count for a limited time, because
+   * the mesh also needs the channel of the heartbeats.
+   */
+  void markProbeHeard(long nowNanos) {
+    if (mayBeBusy(nowNanos)) {
+      probeHeardAt = nowNanos;
+    }
+  }
+
+  private boolean mayBeBusy(long nowNanos) {
+    return messageAt > nowNanos - PROBES_COUNT_NANOS;
   }
 
   void markPinged(long nowNanos) {
+    reconnects.markPinged(nowNanos);
     pingedAt = nowNanos;
   }
 
   void markAnswer(long pingSentAtNanos, long nowNanos) {
+    reconnects.markAnswer();
     long nanos = nowNanos - pingSentAtNanos;
     answeredPingAt = Math.max(answeredPingAt, pingSentAtNanos);
     latency =
@@ -72,16 +104,22 @@ final class ObservedPeer {
     aliveAt = Math.min(nowNanos, aliveAt + pauseNanos);
     pingedAt = Math.min(nowNanos, pingedAt + pauseNanos);
     messageAt = Math.min(nowNanos, messageAt + pauseNanos);
+    probeHeardAt = Math.min(nowNanos, probeHeardAt + pauseNanos);
+    reconnects.excusePause(pauseNanos, nowNanos);
     confirmations.clear();
+  }
+
+  ReconnectTimer reconnects() {
+    return reconnects;
   }
 
   /** Returns the time since the last sign of life. */
   long silenceNanos(long nowNanos) {
-    return nowNanos - aliveAt;
+    return nowNanos - Math.max(aliveAt, probeHeardAt);
   }
 
   boolean hasSentMessageWithin(long nanos, long nowNanos) {
-    return messageAt > nowNanos - nanos;
+    return Math.max(messageAt, probeHeardAt) > nowNanos - nanos;
   }
 
   boolean hasAnsweredPingSince(long sinceNanos) {

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.heartbeat;
 
 import dev.mesh.protocols.PeerId;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,23 @@ final class ObservedPeers {
 
   boolean isHeard(ObservedPeer peer, long nowNanos) {
     return peer.hasSentMessageWithin(linkTimeoutNanos, nowNanos);
+  }
+
+  /** Returns the peers whose connections must be replaced now. Call it at each tick. */
+  List<PeerId> tickReconnects(long nowNanos) {
+    List<PeerId> due = new ArrayList<>();
+    peers.forEach(
+        (id, peer) -> {
+          if (peer.reconnects().tick(nowNanos)) {
+            due.add(id);
+          }
+        });
+    return due;
+  }
+
+  /** Returns the peers that have left a ping unanswered, and may only be busy. */
+  List<PeerId> toProbe(long nowNanos) {
+    return peers.keySet().stream().filter(id -> peers.get(id).needsProbe(nowNanos)).toList();
   }
 
   /** Returns the observed peers to which the link is cut. */

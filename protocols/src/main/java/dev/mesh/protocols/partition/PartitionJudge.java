@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.Quorum;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,10 +26,11 @@ import java.util.TreeSet;
  *       other peer turns read-only after {@code readOnlyAfterMillis}, or at once if its process was
  *       paused. A peer that is not registered yet is treated as part of the majority side if it
  *       hears all peers on that side.
- *   <li><b>Removal</b> ({@code membersToRemove}): the majority side removes a cluster member at
- *       once if nobody on that side hears the member. Other lost members are removed once nothing
- *       has changed for {@code agreementMillis}. Minorities and equal halves remove nobody, so two
- *       sides can never remove each other.
+ *   <li><b>Removal</b> ({@code membersToRemove}): the majority side removes a cluster member that
+ *       was lost for {@code removeAfterMillis}, if nobody on that side hears the member or nothing
+ *       has changed for {@code agreementMillis}. A removed peer must replace its actor system, so a
+ *       peer that has only just returned to the majority side removes nobody. Minorities and equal
+ *       halves remove nobody, so two sides can never remove each other.
  * </ul>
  *
  * <p>Heartbeats alone decide who may write. The failure detector of Pekko's cluster only counts for
@@ -43,6 +45,13 @@ public final class PartitionJudge {
    * many times {@code agreementMillis}.
    */
   private static final int CLUSTER_ONLY_LOSS_FACTOR = 10;
+
+  /**
+   * How long a peer removes nobody after its return to the majority side. After a repair, the links
+   * come back one by one; and a peer that was paused or busy may itself be the reason for a
+   * silence.
+   */
+  static final long RETURN_GRACE_MILLIS = 4_000;
 
   /**
    * All that the judge knows at one moment.
@@ -104,6 +113,12 @@ public final class PartitionJudge {
   private final PeerId self;
   private final long readOnlyAfterMillis;
   private final long agreementMillis;
+  private final long removeAfterMillis;
+
+  /** When the side lost each member that is lost now. */
+  private final Map<PeerId, Long> lostAtMillis = new HashMap<>();
+
+  private long noRemovalUntilMillis = Long.MIN_VALUE;
   private Input latest =
       new Input(
           0,
@@ -127,16 +142,20 @@ public final class PartitionJudge {
    * @param agreementMillis how long peers may take to notice the same failure ({@link
    *     dev.mesh.protocols.heartbeat.HeartbeatSettings#agreement}); until then, they must not
    *     remove each other
+   * @param removeAfterMillis how long a lost member stays in the cluster ({@link
+   *     dev.mesh.protocols.heartbeat.HeartbeatSettings#removalDelay})
    */
-  public PartitionJudge(PeerId self, long readOnlyAfterMillis, long agreementMillis) {
-    if (readOnlyAfterMillis < 0 || agreementMillis < 0) {
+  public PartitionJudge(
+      PeerId self, long readOnlyAfterMillis, long agreementMillis, long removeAfterMillis) {
+    if (readOnlyAfterMillis < 0 || agreementMillis < 0 || removeAfterMillis < 0) {
       throw new IllegalArgumentException(
-          "read-only after %d ms and agreement within %d ms: neither may be negative"
-              .formatted(readOnlyAfterMillis, agreementMillis));
+          "read-only after %d ms, agreement within %d ms, removal after %d ms: none may be negative"
+              .formatted(readOnlyAfterMillis, agreementMillis, removeAfterMillis));
     }
     this.self = self;
     this.readOnlyAfterMillis = readOnlyAfterMillis;
     this.agreementMillis = agreementMillis;
+    this.removeAfterMillis = removeAfterMillis;
   }
 
   /**
@@ -145,6 +164,7 @@ public final class PartitionJudge {
    */
   public List<Effect> handle(Input input) {
     observe(input);
+    trackLosses(input.nowMillis());
     List<Effect> effects = new ArrayList<>();
     Verdict next = nextVerdict();
     if (!next.equals(verdict)) {
@@ -216,6 +236,16 @@ public final class PartitionJudge {
     latest = input;
   }
 
+  private void trackLosses(long nowMillis) {
+    Set<PeerId> lost = new HashSet<>(latest.cluster().members());
+    lost.removeIf(member -> !isLost(member));
+    lostAtMillis.keySet().retainAll(lost);
+    lost.forEach(member -> lostAtMillis.putIfAbsent(member, nowMillis));
+    if (!isOnMajoritySide()) {
+      noRemovalUntilMillis = nowMillis + RETURN_GRACE_MILLIS;
+    }
+  }
+
   private Verdict nextVerdict() {
     int registered = latest.registry().size();
     long now = latest.nowMillis();
@@ -259,14 +289,14 @@ public final class PartitionJudge {
    * nothing else, and the cluster admits nobody until that member is removed.
    */
   private Set<PeerId> membersToRemove() {
-    if (!isOnMajoritySide()) {
+    if (!isOnMajoritySide() || latest.nowMillis() < noRemovalUntilMillis) {
       return Set.of();
     }
     long unchangedMillis = latest.nowMillis() - changedAtMillis;
-    Set<PeerId> lost = new HashSet<>(latest.cluster().members());
-    lost.removeIf(member -> !isLost(member));
+    Set<PeerId> lost = new HashSet<>(lostAtMillis.keySet());
+    lost.removeIf(member -> latest.nowMillis() - lostAtMillis.get(member) < removeAfterMillis);
     lost.removeIf(member -> unchangedMillis < agreementMillis && !isUnheardBySide(member));
-    if (lost.isEmpty() && unchangedMillis >= CLUSTER_ONLY_LOSS_FACTOR * agreementMillis) {
+    if (lostAtMillis.isEmpty() && unchangedMillis >= CLUSTER_ONLY_LOSS_FACTOR * agreementMillis) {
       latest.cluster().unreachable().stream().max(PeerId::compareTo).ifPresent(lost::add);
     }
     lost.remove(self);

@@ -22,8 +22,10 @@ abstract class DetectorFixture {
 
   final FailureDetector core = new FailureDetector(peer(0), 1, SETTINGS);
   final List<Effect> declared = new ArrayList<>();
+  final List<String> reconnects = new ArrayList<>();
   final Map<PeerId, Incarnation> answering = new TreeMap<>();
   Predicate<PeerId> findsSilent = by -> false;
+  Predicate<PeerId> answersProbes = by -> false;
   long nowNanos;
 
   /** Starts a mesh in which all other peers answer. */
@@ -51,6 +53,12 @@ abstract class DetectorFixture {
     for (Effect effect : effects) {
       if (effect instanceof Effect.Send send) {
         answer(send.to(), send.message());
+      } else if (effect instanceof Effect.Probe it) {
+        if (answersProbes.test(it.to())) {
+          take(new Input.ProbeHeard(nowNanos, it.to()));
+        }
+      } else if (effect instanceof Effect.Reconnect it) {
+        reconnects.add(it.to() + " at " + nowNanos / SECOND + " s");
       } else {
         declared.add(effect);
       }

@@ -33,6 +33,34 @@ class FailureDetectorTest extends DetectorFixture {
   }
 
   @Test
+  void hearsAPeerThatAnswersOnlyProbesForALimitedTime() {
+    mesh(5);
+    answering.remove(peer(4));
+    answersProbes = by -> true;
+    run(5);
+    assertEquals(Set.of(), core.unheard().get(peer(0)));
+    assertEquals(Health.UP, healthOf(4));
+    run(3);
+    assertEquals(Set.of(peer(4)), core.unheard().get(peer(0)));
+    assertEquals(Health.SUSPECT, healthOf(4));
+  }
+
+  @Test
+  void replacesTheConnectionsToASilentPeerEverMoreRarely() {
+    mesh(3);
+    answering.remove(peer(2));
+    run(40);
+    assertEquals(List.of("p02 at 6 s", "p02 at 16 s", "p02 at 36 s"), reconnects);
+    reconnects.clear();
+    answering.put(peer(2), FIRST);
+    run(60);
+    assertEquals(List.of(), reconnects);
+    answering.remove(peer(2));
+    run(8);
+    assertEquals(1, reconnects.size());
+  }
+
+  @Test
   void declaresASuspectFailedWhenAMajorityFindsItSilent() {
     mesh(5);
     answering.remove(peer(4));

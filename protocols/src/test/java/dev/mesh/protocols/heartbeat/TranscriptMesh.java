@@ -135,7 +135,7 @@ final class TranscriptMesh {
     for (Effect effect : detector.handle(input)) {
       if (effect instanceof Effect.Send it) {
         sent.add(new Sent(peer, it.to(), it.message()));
-      } else {
+      } else if (!(effect instanceof Effect.Probe || effect instanceof Effect.Reconnect)) {
         write(peer, describe(effect));
       }
     }

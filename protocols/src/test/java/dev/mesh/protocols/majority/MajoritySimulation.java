@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 
 /**
  * Runs whole peers on one thread and from one seed: discovery, heartbeats, the partition judge and
- * a model of Pekko's cluster ({@link ClusterState}). Links are cut, also in one direction only.
- * Peers crash, pause, restart and are slow.
+ * a model of Pekko's cluster ({@link ClusterState}). Links are cut, also in one direction only, and
+ * their connections stall ({@link StalledConnections}). Peers crash, pause, restart and are slow.
  *
  * <p>The simulation checks these invariants every {@value #CHECK_INTERVAL_MILLIS} ms:
  *
@@ -45,16 +45,24 @@ final class MajoritySimulation {
    */
   private static final int MAX_REPLACED = 2;
 
-  private record Sent(long life, Consumer<SimulatedPeer> action, boolean passesQuarantine) {}
+  private enum Channel {
+    REMOTING,
+    CLUSTER,
+    LINK
+  }
+
+  private record Sent(long life, Consumer<SimulatedPeer> action, Channel channel) {}
 
   private final Profile profile;
   private final SeededRandom draws;
   private final EventQueue time = new EventQueue();
   private final Network<Sent> network;
+  private final StalledConnections connections = new StalledConnections();
   private final FoundedMesh founded;
   private final List<SimulatedPeer> peers = new ArrayList<>();
   private final Map<PeerId, SimulatedPeer> byId = new HashMap<>();
   private final Set<PeerId> alive = new TreeSet<>();
+  private final Map<PeerId, Long> busyUntil = new HashMap<>();
   private Set<PeerId> registered;
   private int hiccupPercent;
   private int clusters;
@@ -125,6 +133,11 @@ final class MajoritySimulation {
     }
   }
 
+  /** Holds up the peer's remoting for {@code millis}, as a busy thread does. Probes still pass. */
+  void keepBusy(PeerId peer, long millis) {
+    busyUntil.put(peer, now() + millis);
+  }
+
   private void resume(SimulatedPeer paused) {
     if (!paused.crashed && paused.pausedUntilMillis <= now()) {
       alive.add(paused.id);
@@ -133,20 +146,28 @@ final class MajoritySimulation {
 
   /** Drops all messages from {@code from} to {@code to}, but not the other way. */
   void cut(PeerId from, PeerId to) {
+    if (!network.isCut(from, to)) {
+      connections.onCut(from, to, now());
+    }
     network.cut(from, to);
   }
 
   void cutBetween(Collection<PeerId> some, Collection<PeerId> others) {
     for (PeerId one : some) {
       for (PeerId other : others) {
-        network.cut(one, other);
-        network.cut(other, one);
+        cut(one, other);
+        cut(other, one);
       }
     }
   }
 
   void mend() {
     network.heal();
+    connections.onRepair(now());
+  }
+
+  private boolean isCut(PeerId from, PeerId to) {
+    return network.isCut(from, to) || connections.isStalled(from, to, now());
   }
 
   /** Runs {@code mesh forget} for the {@code lost} peers at each peer in {@code left}. */
@@ -207,7 +228,7 @@ final class MajoritySimulation {
     Set<Set<PeerId>> cut = new HashSet<>();
     for (PeerId one : counted) {
       for (PeerId other : counted) {
-        if (!one.equals(other) && network.isCut(one, other)) {
+        if (!one.equals(other) && isCut(one, other)) {
           cut.add(Truth.pair(one, other));
         }
       }
@@ -277,6 +298,10 @@ final class MajoritySimulation {
     return profile;
   }
 
+  StalledConnections connections() {
+    return connections;
+  }
+
   SeededRandom draws() {
     return draws;
   }
@@ -330,8 +355,8 @@ final class MajoritySimulation {
     return there.running
         && there.life == life
         && there.pausedUntilMillis <= now()
-        && !network.isCut(from.id, to)
-        && !network.isCut(to, from.id);
+        && !isCut(from.id, to)
+        && !isCut(to, from.id);
   }
 
   /** Returns whether all members reach each other, so that the cluster can admit peers. */
@@ -345,15 +370,28 @@ final class MajoritySimulation {
   }
 
   void send(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
-    network.send(from.id, to, new Sent(from.life, action, false));
+    network.send(from.id, to, new Sent(from.life, action, Channel.REMOTING));
   }
 
   /** Sends an internal message of Pekko's cluster. Such a message also reaches removed members. */
   void gossip(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
-    network.send(from.id, to, new Sent(from.life, action, true));
+    network.send(from.id, to, new Sent(from.life, action, Channel.CLUSTER));
+  }
+
+  void probe(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
+    network.send(from.id, to, new Sent(from.life, action, Channel.LINK));
   }
 
   private void receive(PeerId from, PeerId to, Sent sent) {
+    if (isCut(from, to)) {
+      return;
+    }
+    long busyMillis =
+        Math.max(busyUntil.getOrDefault(from, 0L), busyUntil.getOrDefault(to, 0L)) - now();
+    if (busyMillis > 0 && sent.channel() != Channel.LINK) {
+      time.after(busyMillis, () -> receive(from, to, sent));
+      return;
+    }
     SimulatedPeer there = byId.get(to);
     whenAwake(
         there,
@@ -364,7 +402,7 @@ final class MajoritySimulation {
           SimulatedPeer sender = byId.get(from);
           boolean removed =
               there.cluster().filter(it -> it.hasRemoved(from, sent.life())).isPresent();
-          if (sent.passesQuarantine()) {
+          if (sent.channel() != Channel.REMOTING) {
             sent.action().accept(there);
           } else if (removed && sender.running && sender.life == sent.life()) {
             gossip(there, from, it -> it.quarantinedBy(there.address));

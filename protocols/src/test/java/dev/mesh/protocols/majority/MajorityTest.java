@@ -9,6 +9,7 @@ import dev.mesh.protocols.simulation.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -227,6 +228,71 @@ class MajorityTest {
           mesh.run(SETTLED);
           mesh.assertOnlyWritable(peers(0, 2));
         });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FAST,30000", "FAST,40000", "DEFAULT,30000"})
+  void threeMinoritiesWriteSoonAfterTheRepairAndNobodyIsRemoved(Times times, long cutMillis) {
+    forSeeds(
+        times,
+        5,
+        mesh -> {
+          mesh.cutBetween(peers(0, 2), peers(2, 5));
+          mesh.cutBetween(peers(2, 4), peers(4, 5));
+          mesh.run(cutMillis);
+          mesh.assertOnlyWritable(List.of());
+          mesh.mend();
+          mesh.run(5_000);
+          mesh.assertOnlyWritable(peers(0, 5));
+          assertEquals(0, replacedSystems(mesh, 5));
+        });
+  }
+
+  @Test
+  void aRemovedMinorityReturnsSoonAfterTheRepair() {
+    forSeeds(
+        Times.FAST,
+        5,
+        mesh -> {
+          mesh.cutBetween(peers(0, 3), peers(3, 5));
+          mesh.run(40_000);
+          mesh.mend();
+          mesh.run(8_000);
+          mesh.assertOnlyWritable(peers(0, 5));
+        });
+  }
+
+  @Test
+  void peersThatStallForSecondsStayInTheCluster() {
+    forSeeds(
+        Times.FAST,
+        5,
+        mesh -> {
+          for (PeerId busy : peers(0, 5)) {
+            mesh.pause(busy, 4_000);
+            mesh.run(6_000);
+          }
+          mesh.assertOnlyWritable(peers(0, 5));
+          assertEquals(0, replacedSystems(mesh, 5));
+        });
+  }
+
+  @Test
+  void peersWhoseRemotingIsBusyKeepWriting() {
+    forSeeds(
+        Times.FAST,
+        5,
+        mesh -> {
+          peers(0, 3).forEach(busy -> mesh.keepBusy(busy, 4_000));
+          for (int step = 0; step < 60; step++) {
+            mesh.run(100);
+            mesh.assertOnlyWritable(peers(0, 5));
+          }
+        });
+  }
+
+  private static int replacedSystems(MajoritySimulation mesh, int count) {
+    return IntStream.range(0, count).map(index -> mesh.peer(index).replaced).sum();
   }
 
   @Test

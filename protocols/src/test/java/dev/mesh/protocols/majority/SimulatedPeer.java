@@ -87,13 +87,15 @@ final class SimulatedPeer {
     founded = founded == null ? mesh.founded() : founded;
     life++;
     running = true;
+    mesh.connections().replaceAllOf(id);
     observed = Set.of();
     detector = new FailureDetector(id, life, mesh.profile().heartbeat());
     judge =
         new PartitionJudge(
             id,
             mesh.profile().readOnlyAfterMillis(),
-            mesh.profile().heartbeat().agreement().toMillis());
+            mesh.profile().heartbeat().agreement().toMillis(),
+            mesh.profile().heartbeat().removalDelay().toMillis());
     discovery =
         new Discovery(
             new Contact(id, life, address),
@@ -194,9 +196,25 @@ final class SimulatedPeer {
     for (FailureDetector.Effect effect : detector.handle(input)) {
       if (effect instanceof FailureDetector.Effect.Send send) {
         send(send.to(), send.message());
+      } else if (effect instanceof FailureDetector.Effect.Probe it) {
+        probe(it.to(), false);
+      } else if (effect instanceof FailureDetector.Effect.Reconnect it) {
+        mesh.connections().replace(id, it.to());
       }
     }
     detector.checkInvariants();
+  }
+
+  private void probe(PeerId to, boolean isAnswer) {
+    mesh.probe(
+        this,
+        to,
+        there -> {
+          there.handle(new FailureDetector.Input.ProbeHeard(there.nanos(), id));
+          if (!isAnswer) {
+            there.probe(id, true);
+          }
+        });
   }
 
   /** Sends a message to the latest known {@link #life} of the receiver. */

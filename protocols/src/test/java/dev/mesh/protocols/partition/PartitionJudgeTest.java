@@ -23,8 +23,8 @@ class PartitionJudgeTest {
   private static final long READ_ONLY_AFTER_MILLIS = 100;
   private static final long AGREEMENT_MILLIS = 1000;
 
-  private final PartitionJudge judge =
-      new PartitionJudge(new PeerId("a"), READ_ONLY_AFTER_MILLIS, AGREEMENT_MILLIS);
+  private PartitionJudge judge =
+      new PartitionJudge(new PeerId("a"), READ_ONLY_AFTER_MILLIS, AGREEMENT_MILLIS, 0);
   private final Map<PeerId, Set<PeerId>> unheard = new HashMap<>();
   private Set<PeerId> registry = peers("a", "b", "c");
   private Set<PeerId> live = peers("0", "a", "b", "c", "d", "e");
@@ -106,6 +106,35 @@ class PartitionJudgeTest {
     assertEquals(List.of(), at(10));
     unheard("b", "c");
     assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(20));
+  }
+
+  @Test
+  void keepsAMemberThatIsHeardAgainBeforeTheRemovalDelayIsOver() {
+    judge = new PartitionJudge(new PeerId("a"), READ_ONLY_AFTER_MILLIS, AGREEMENT_MILLIS, 800);
+    at(1);
+    unheard("a", "c");
+    unheard("b", "c");
+    assertEquals(List.of(), at(100));
+    assertEquals(List.of(), at(899));
+    unheard.clear();
+    assertEquals(List.of(), at(900));
+    unheard("a", "c");
+    unheard("b", "c");
+    assertEquals(List.of(), at(1000));
+    assertEquals(List.of(), at(1799));
+    assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(1800));
+  }
+
+  @Test
+  void removesNobodyJustAfterItsReturnToTheMajoritySide() {
+    unheard("a", "b", "c");
+    unheard("b", "c");
+    at(0);
+    unheard("a", "c");
+    assertEquals(List.of(new Effect.VerdictChanged(Verdict.WRITABLE)), at(1));
+    assertEquals(List.of(), at(PartitionJudge.RETURN_GRACE_MILLIS - 1));
+    assertEquals(
+        List.of(new Effect.RemoveMembers(peers("c"))), at(PartitionJudge.RETURN_GRACE_MILLIS));
   }
 
   @Test
@@ -215,6 +244,6 @@ class PartitionJudgeTest {
   void refusesNegativeTimes() {
     assertThrows(
         IllegalArgumentException.class,
-        () -> new PartitionJudge(new PeerId("a"), -1, AGREEMENT_MILLIS));
+        () -> new PartitionJudge(new PeerId("a"), -1, AGREEMENT_MILLIS, 0));
   }
 }

@@ -41,7 +41,7 @@ final class TranscriptMesh {
         words.stream().skip(1).filter(it -> !it.equals("|")).map(PeerId::new).toList();
     switch (words.get(0)) {
       case "mesh" -> {
-        peers.forEach(peer -> judges.put(peer, new PartitionJudge(peer, 1_000, 2_000)));
+        peers.forEach(peer -> judges.put(peer, new PartitionJudge(peer, 1_000, 2_000, 0)));
         peers.forEach(peer -> clusters.put(peer, Set.copyOf(peers)));
       }
       case "cut" -> cutLinks.add(Set.copyOf(peers));

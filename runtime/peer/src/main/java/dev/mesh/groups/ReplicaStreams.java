@@ -4,6 +4,7 @@ import dev.mesh.groups.calls.CallFrame;
 import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.groups.link.LinkMessage;
+import dev.mesh.groups.link.LinkProbes;
 import dev.mesh.groups.link.LinkResolver;
 import dev.mesh.groups.link.LinkTransport;
 import dev.mesh.groups.link.ServiceMessages;
@@ -35,6 +36,7 @@ final class ReplicaStreams implements AutoCloseable {
   private final PeerAdmission admission;
   private final ReplicaProxy replicas;
   private final ServiceMessages services;
+  private final LinkProbes probes;
   private final CoalescedHeartbeats heartbeats;
   private final ActorRef<LinkedCalls.Command> calls;
 
@@ -50,6 +52,7 @@ final class ReplicaStreams implements AutoCloseable {
     admission = environment.admission();
     replicas = network.replicas();
     services = network.services();
+    probes = LinkProbes.get(context.getSystem());
     heartbeats =
         new CoalescedHeartbeats(
             loop, settings.raft().timing().idleHeartbeatMillis(), this::sendNow);
@@ -76,6 +79,7 @@ final class ReplicaStreams implements AutoCloseable {
             loop());
     network.links().forwardTo(resolver);
     services.sendOver(links);
+    probes.sendOver(links, loop);
     store.writeOn(Optional.of(links.afterSending()));
   }
 
@@ -125,6 +129,14 @@ final class ReplicaStreams implements AutoCloseable {
       @Override
       public void onCall(PeerId from, Bytes frame) {
         calls.tell(new LinkedCalls.Received(from, CallFrame.fromBytes(frame)));
+      }
+
+      @Override
+      public void onProbe(PeerId from, boolean isAnswer) {
+        probes.onHeard(from);
+        if (!isAnswer && resolver != null) { // null while the constructor runs
+          links.sendProbe(from, true);
+        }
       }
 
       @Override

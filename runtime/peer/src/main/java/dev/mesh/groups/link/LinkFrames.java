@@ -26,7 +26,8 @@ import java.util.List;
  *   <li>one or more Raft messages, each with the group (2) and the incarnation of the sending
  *       replica (8) before it;
  *   <li>a message of a service: {@value #SERVICE} (2), message;
- *   <li>a call for a group, or its reply: {@value #CALL} (2), call.
+ *   <li>a call for a group, or its reply: {@value #CALL} (2), call;
+ *   <li>a probe ({@link LinkProbes}): {@value #PROBE} (2), whether it is the answer (1).
  * </ul>
  */
 final class LinkFrames {
@@ -42,6 +43,9 @@ final class LinkFrames {
 
   /** Marks a call for a group, or its reply. No group has this number either. */
   private static final int CALL = 0xFFFE;
+
+  /** Marks a probe, or its answer. No group has this number either. */
+  private static final int PROBE = 0xFFFD;
 
   private LinkFrames() {}
 
@@ -120,6 +124,10 @@ final class LinkFrames {
     return marked(allocator, CALL, call);
   }
 
+  static ByteBuf probe(ByteBufAllocator allocator, boolean isAnswer) {
+    return marked(allocator, PROBE, Bytes.wrap(new byte[] {(byte) (isAnswer ? 1 : 0)}));
+  }
+
   private static ByteBuf marked(ByteBufAllocator allocator, int mark, Bytes message) {
     int size = Integer.BYTES + Short.BYTES + message.length();
     ByteBuf frame = allocator.buffer(size, size);
@@ -135,6 +143,9 @@ final class LinkFrames {
       return;
     } else if (mark == CALL) {
       host.onCall(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
+      return;
+    } else if (mark == PROBE) {
+      host.onProbe(from, frame[Short.BYTES] != 0);
       return;
     }
     BinaryReader in = new BinaryReader(Bytes.wrap(frame));

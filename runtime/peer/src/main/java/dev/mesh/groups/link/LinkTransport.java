@@ -143,6 +143,9 @@ public final class LinkTransport implements AutoCloseable {
     /** Receives a call for a group, or the reply to one. */
     default void onCall(PeerId from, Bytes frame) {}
 
+    /** Receives a probe, or the answer to one. */
+    default void onProbe(PeerId from, boolean isAnswer) {}
+
     /** Learns that messages were handed to a stream, which may still lose them. */
     default void onSent(int messages) {}
 
@@ -303,6 +306,11 @@ public final class LinkTransport implements AutoCloseable {
     send(to, allocator -> LinkFrames.call(allocator, call));
     host.onSent(1);
     return true;
+  }
+
+  /** Sends a probe, or the answer to one. It may be lost. */
+  public void sendProbe(PeerId to, boolean isAnswer) {
+    send(to, allocator -> LinkFrames.probe(allocator, isAnswer));
   }
 
   /** Returns whether a message to a peer would leave now. */

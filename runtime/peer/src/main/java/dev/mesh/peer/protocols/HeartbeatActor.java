@@ -2,7 +2,9 @@ package dev.mesh.peer.protocols;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvent;
+import dev.mesh.groups.link.LinkProbes;
 import dev.mesh.groups.link.PeerActor;
+import dev.mesh.peer.join.RemotingConnections;
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerUpdate;
 import dev.mesh.peer.state.PeerUpdate.DirectoryChanged;
@@ -53,9 +55,11 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatActor.class);
 
   /** The messages of this actor. */
-  public sealed interface Command permits HeartbeatWire, ClockWire, Updated, Tick {}
+  public sealed interface Command permits HeartbeatWire, ClockWire, Updated, ProbeHeard, Tick {}
 
   private record Updated(PeerUpdate update) implements Command {}
+
+  private record ProbeHeard(PeerId from) implements Command {}
 
   private enum Tick implements Command {
     INSTANCE
@@ -88,6 +92,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private final MisbehaviourLog misbehaviour;
   private final ClockAgreement clocks;
   private final MeshClock meshClock;
+  private final LinkProbes probes;
 
   private Set<PeerId> registry = Set.of();
   private Map<PeerId, Long> stopping = Map.of();
@@ -131,6 +136,9 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
     this.misbehaviour = new MisbehaviourLog(peer, environment.recorder());
     this.clocks = new ClockAgreement(peer.id(), settings.interval());
     this.meshClock = MeshClock.get(context.getSystem());
+    this.probes = LinkProbes.get(context.getSystem());
+    ActorRef<Command> self = context.getSelf();
+    probes.setListener(from -> self.tell(new ProbeHeard(from)));
     peer.updates()
         .subscribe(
             context.messageAdapter(PeerUpdate.class, Updated::new),
@@ -144,6 +152,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
         .onMessage(HeartbeatWire.class, it -> onHeartbeat(it.message()))
         .onMessage(ClockWire.class, it -> onClockMessage(it.message()))
         .onMessage(Updated.class, this::onUpdated)
+        .onMessage(ProbeHeard.class, this::onProbeHeard)
         .onMessage(Tick.class, tick -> onTick())
         .build();
   }
@@ -166,6 +175,11 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private Behavior<Command> onHeartbeat(Heartbeat message) {
     afterClockStep(clocks.onHeard(message.from(), MeshClock.ownClocks()));
     handle(new Input.Received(System.nanoTime(), message));
+    return this;
+  }
+
+  private Behavior<Command> onProbeHeard(ProbeHeard probe) {
+    handle(new Input.ProbeHeard(System.nanoTime(), probe.from()));
     return this;
   }
 
@@ -236,7 +250,9 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private void handle(Input input) {
     List<Effect> effects = detector.handle(input);
     HealthReport report = report();
-    boolean isNews = effects.stream().anyMatch(effect -> !(effect instanceof Effect.Send));
+    boolean isNews =
+        effects.stream()
+            .anyMatch(effect -> !(effect instanceof Effect.Send || effect instanceof Effect.Probe));
     if (isNews || !report.hasSameResults(published)) {
       publish(report); // first, because failure listeners read the published report
     }
@@ -260,9 +276,22 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
     peer.updates().publish(new HealthChanged(report));
   }
 
+  /** Replaces the connections to a peer, unless they belong to an application's cluster. */
+  private void reconnect(PeerId to) {
+    if (peer.settings().manageCluster()) {
+      peer.refs()
+          .address(to)
+          .ifPresent(at -> RemotingConnections.abort(getContext().getSystem().classicSystem(), at));
+    }
+  }
+
   private void execute(Effect effect) {
     if (effect instanceof Effect.Send it) {
       send(it.to(), HeartbeatWire.of(it.message()));
+    } else if (effect instanceof Effect.Probe it) {
+      probes.send(it.to());
+    } else if (effect instanceof Effect.Reconnect it) {
+      reconnect(it.to());
     } else if (effect instanceof Effect.PeerSuspected it) {
       LOG.info("{} suspects {} and asks others to confirm", it.by(), it.peer());
       peer.record(

@@ -102,7 +102,8 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
         new PartitionJudge(
             peer.id(),
             peer.settings().readOnlyAfter().toMillis(),
-            peer.settings().heartbeat().agreement().toMillis());
+            peer.settings().heartbeat().agreement().toMillis(),
+            peer.settings().heartbeat().removalDelay().toMillis());
     this.members = new ClusterMembership(context.getSystem(), peer, judge::reachable);
     ActorRef<ClusterEvent.ClusterDomainEvent> changes =
         context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, event -> Judge.INSTANCE);

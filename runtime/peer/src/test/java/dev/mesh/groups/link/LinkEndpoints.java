@@ -72,6 +72,7 @@ final class LinkEndpoints implements AutoCloseable {
     final List<Received> received = new CopyOnWriteArrayList<>();
     final List<PeerId> resolved = new CopyOnWriteArrayList<>();
     final List<Bytes> serviceMessages = new CopyOnWriteArrayList<>();
+    final List<Boolean> probesAreAnswers = new CopyOnWriteArrayList<>();
     volatile long folderStamp;
     volatile long minFolderStamp;
     final AtomicInteger sent = new AtomicInteger();
@@ -108,6 +109,11 @@ final class LinkEndpoints implements AutoCloseable {
     @Override
     public void onMessage(PeerId from, Bytes message) {
       serviceMessages.add(message);
+    }
+
+    @Override
+    public void onProbe(PeerId from, boolean isAnswer) {
+      probesAreAnswers.add(isAnswer);
     }
 
     /** Connects to the peer if its port is known by now. */

@@ -70,6 +70,15 @@ class LinkTransportTest {
   }
 
   @Test
+  void deliversProbesAndTheirAnswers() {
+    LinkEndpoints.Endpoint a = endpoints.open(A);
+    LinkEndpoints.Endpoint b = endpoints.open(B);
+    a.loop.execute(() -> a.links.sendProbe(B, false));
+    a.loop.execute(() -> a.links.sendProbe(B, true));
+    await().until(() -> b.probesAreAnswers.equals(List.of(false, true)));
+  }
+
+  @Test
   void countsEachMessageOfAFrame() {
     LinkEndpoints.Endpoint a = endpoints.open(A);
     endpoints.open(B);
