@@ -50,13 +50,10 @@
   </build>
 
   <profiles>
-    <!-- Chaos for longer than a build takes: mvn -Pchaos verify -pl multi-jvm-tests -am -Dmesh.chaos.minutes=30 -->
+    <!-- An hour of work under faults: mvn -Pchaos verify -pl multi-jvm-tests -am -->
     <profile>
       <id>chaos</id>
       <properties>
-        <!-- For each of the tests. -->
-        <mesh.chaos.minutes>10</mesh.chaos.minutes>
-        <mesh.test.excluded/>
         <mesh.test.timeout>1 d</mesh.test.timeout>
         <failsafe.timeout>0</failsafe.timeout>
       </properties>
@@ -66,8 +63,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <includes><include>dev/mesh/multijvm/chaos/*IT.java</include></includes>
-              <systemPropertyVariables><mesh.chaos.minutes>${mesh.chaos.minutes}</mesh.chaos.minutes></systemPropertyVariables>
+              <includes><include>dev/mesh/multijvm/chaos/soak/ChaosSoak.java</include></includes>
             </configuration>
           </plugin>
         </plugins>

@@ -24,7 +24,7 @@ public final class ApplicationStarter extends AbstractExtensionId<ApplicationSta
   private static final String APPLICATIONS = "mesh-testkit.applications";
 
   /** Returns the settings that make a peer start these applications. */
-  static Map<String, Object> settings(List<Class<? extends MeshApplication>> applications) {
+  public static Map<String, Object> settings(List<Class<? extends MeshApplication>> applications) {
     return Map.of(
         "pekko.extensions",
         List.of(ApplicationStarter.class.getName()),

@@ -1,22 +1,10 @@
 package dev.mesh.multijvm.chaos;
 
-import static org.awaitility.Awaitility.await;
-
-import dev.mesh.multijvm.history.Answer;
-import dev.mesh.multijvm.history.Call;
-import dev.mesh.multijvm.history.HistoryReader;
-import dev.mesh.multijvm.history.HistoryRecorder;
-import dev.mesh.multijvm.history.LinearizabilityChecker;
-import dev.mesh.multijvm.history.Operation;
-import dev.mesh.multijvm.history.Verdict;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.testkit.PeerAddress;
 import dev.mesh.testkit.PeerProcess;
-import dev.mesh.testkit.TestPeer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,8 +16,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ChaosRun {
   private static final Logger LOG = LoggerFactory.getLogger(ChaosRun.class);
-  private static final Path HISTORIES = Path.of("target", "histories");
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /**
    * Longer than an election, so that most calls are answered; shorter than the peers' own
@@ -40,12 +26,6 @@ final class ChaosRun {
   private static final int CLIENTS = 8;
   private static final int KEYS = 3;
   private static final Duration PAUSE = Duration.ofMillis(10);
-
-  /**
-   * The shortest time for a fault, and for the load after its repair. It is longer than an
-   * election.
-   */
-  private static final Duration MIN_DURATION = Duration.ofSeconds(2);
 
   /** The number of writes that a peer must accept to count as working. */
   private static final int WRITES_PER_CHECK = 8;
@@ -80,87 +60,28 @@ final class ChaosRun {
 
   private void round(List<Fault> faults) {
     String namespace = name + "-" + ++rounds;
-    Path file = HISTORIES.resolve(namespace + ".jsonl");
     Leaders leaders = new Leaders(mesh, namespace);
     MemoryLoad.Shape shape = new MemoryLoad.Shape(CLIENTS, KEYS, PAUSE, rounds);
-    try (HistoryRecorder recorder = HistoryRecorder.in(file);
-        MemoryHttp http = new MemoryHttp(namespace, CLIENT_TIMEOUT);
-        MemoryLoad load = MemoryLoad.start(http, recorder, addresses, shape)) {
-      awaitProgress(load, leaders.all());
+    try (MemoryRound round = new MemoryRound(namespace, addresses, shape, CLIENT_TIMEOUT)) {
+      round.awaitWrites(leaders.all(), WRITES_PER_CHECK);
       for (Fault fault : faults) {
         int leader = leaders.await(leaders.all(), Leaders.NONE);
         Fault.Injected injected = fault.inject(leader);
-        note(recorder, injected.description());
+        note(round, injected.description());
         if (injected.leaderLost()) {
           leaders.await(injected.healthy(), leader);
         }
-        awaitProgress(load, injected.healthy());
+        round.awaitWrites(injected.healthy(), WRITES_PER_CHECK);
         injected.repair().run();
-        note(recorder, "repaired: " + injected.description());
-        awaitProgress(load, leaders.all());
+        note(round, "repaired: " + injected.description());
+        round.awaitWrites(leaders.all(), WRITES_PER_CHECK);
       }
-      load.stop();
-      readAll(http, recorder, load.keys());
+      LOG.info("{}: {}", namespace, round.check(addresses));
     }
-    check(file);
   }
 
-  private static void note(HistoryRecorder recorder, String text) {
+  private static void note(MemoryRound round, String text) {
     LOG.info(text);
-    recorder.note(text);
-  }
-
-  /** Waits until each of these peers has accepted some more writes. */
-  private static void awaitProgress(MemoryLoad load, List<Integer> peers) {
-    long[] before = peers.stream().mapToLong(load::written).toArray();
-    await("writes through the peers " + peers)
-        .atMost(TestPeer.TIMEOUT)
-        .pollDelay(MIN_DURATION)
-        .pollInterval(POLL_INTERVAL)
-        .failFast(load::check)
-        .until(
-            () ->
-                IntStream.range(0, before.length)
-                    .allMatch(i -> load.written(peers.get(i)) >= before[i] + WRITES_PER_CHECK));
-  }
-
-  /** Reads every key through every peer, and repeats each read until it succeeds. */
-  private void readAll(MemoryHttp http, HistoryRecorder recorder, List<String> keys) {
-    for (int peer = 0; peer < addresses.size(); peer++) {
-      PeerAddress address = addresses.get(peer);
-      int client = CLIENTS + peer;
-      for (String key : keys) {
-        await("a read through " + mesh.peer(peer).name())
-            .atMost(TestPeer.TIMEOUT)
-            .pollInterval(POLL_INTERVAL)
-            .until(() -> read(http, recorder, client, address, key));
-      }
-    }
-  }
-
-  private static boolean read(
-      MemoryHttp http, HistoryRecorder recorder, int client, PeerAddress address, String key) {
-    Call call = new Call.Get(key);
-    long number = recorder.called(client, address.base().getAuthority(), call);
-    Answer answer = http.send(address, call);
-    recorder.answered(number, answer);
-    return answer instanceof Answer.Found || answer instanceof Answer.Absent;
-  }
-
-  private static void check(Path file) {
-    List<Operation> history = HistoryReader.read(file);
-    long unknown = history.stream().filter(Operation::isUnknown).count();
-    long failed = history.stream().filter(o -> o.answer() instanceof Answer.Failed).count();
-    Verdict verdict = LinearizabilityChecker.forMemory().check(history);
-    LOG.info(
-        "{}: {} operations, {} failed, {} with an unknown outcome: {}",
-        file,
-        history.size(),
-        failed,
-        unknown,
-        verdict);
-    if (!(verdict instanceof Verdict.Linearizable)) {
-      throw new AssertionError(file + ":\n" + verdict);
-    }
+    round.note(text);
   }
 }
