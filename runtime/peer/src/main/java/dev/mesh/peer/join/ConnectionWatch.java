@@ -168,14 +168,7 @@ final class ConnectionWatch extends AbstractBehavior<ConnectionWatch.Command> {
 
   private void reconnect(Address address, String why) {
     String peer = JoinCheck.hostPort(address);
-    try {
-      connections.reconnect(address);
-      warnings.log(LOG, "Replacing the connection to %s: %s".formatted(peer, why));
-    } catch (ReflectiveOperationException e) {
-      warnings.log(
-          LOG,
-          "The connection to %s is out of date (%s), and this version of Pekko cannot replace it (%s); restart this peer"
-              .formatted(peer, why, e));
-    }
+    RemotingConnections.abort(getContext().getSystem().classicSystem(), peer);
+    warnings.log(LOG, "Replacing the connection to %s: %s".formatted(peer, why));
   }
 }

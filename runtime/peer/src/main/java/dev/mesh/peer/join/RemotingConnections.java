@@ -11,8 +11,11 @@ import jdk.net.ExtendedSocketOptions;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorRefWithCell;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.io.Tcp;
 import org.apache.pekko.io.TcpMessage;
+import org.apache.pekko.remote.RemoteActorRefProvider;
+import org.apache.pekko.remote.artery.ArteryTransport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,21 +39,26 @@ public final class RemotingConnections {
    * @param address host:port, as remoting spells it
    */
   public static void abort(ActorSystem system, String address) {
-    visit(Tcp.get(system).manager(), address);
+    if (((ExtendedActorSystem) system).provider() instanceof RemoteActorRefProvider remote
+        && remote.transport() instanceof ArteryTransport artery) {
+      int ownPort = artery.bindAddress().address().getPort().orElseThrow();
+      visit(Tcp.get(system).manager(), address, ownPort);
+    }
   }
 
-  private static void visit(ActorRef actor, String address) {
+  private static void visit(ActorRef actor, String address, int ownPort) {
     if (!(actor instanceof ActorRefWithCell local)) {
       return;
     }
     for (Object argument : asJava(local.underlying().props().args())) {
       if (argument instanceof Tcp.Connect it && hostPort(it.remoteAddress()).equals(address)) {
         actor.tell(TcpMessage.abort(), noSender());
-      } else if (argument instanceof SocketChannel incoming) {
+      } else if (argument instanceof SocketChannel incoming
+          && incoming.socket().getLocalPort() == ownPort) {
         keepAlive(incoming);
       }
     }
-    asJava(local.children()).forEach(child -> visit(child, address));
+    asJava(local.children()).forEach(child -> visit(child, address, ownPort));
   }
 
   private static String hostPort(InetSocketAddress address) {
