@@ -34,8 +34,13 @@ parse() {
 signal() {
   if [ -z "$mark" ]; then
     kill -"$1" "-$pid"
-    return
+  else
+    # A process shows no environment while it loads a program, so look twice.
+    signal_marked "$1" || { sleep 0.02; signal_marked "$1"; }
   fi
+}
+
+signal_marked() {
   found=false
   for file in $(grep -lF -e "$mark" /proc/[0-9]*/environ); do
     member=${file#/proc/}

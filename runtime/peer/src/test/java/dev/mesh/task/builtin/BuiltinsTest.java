@@ -103,7 +103,10 @@ class BuiltinsTest {
         handlers, settings("allow = [env], environment = [PATH]"), name -> memory, run -> {});
 
     JsonNode result = Json.MAPPER.readTree(run("exec", "{\"command\": [\"env\"]}"));
-    assertEquals("PATH=" + System.getenv("PATH") + "\n", result.get("stdout").asText());
+    // Where /bin/sh is bash, that shell adds SHLVL.
+    assertEquals(
+        "PATH=" + System.getenv("PATH") + "\n",
+        result.get("stdout").asText().replace("SHLVL=0\n", ""));
     PermanentFailure refusal =
         assertThrows(
             PermanentFailure.class, () -> run("exec", "{\"command\": [\"/usr/bin/env\"]}"));
