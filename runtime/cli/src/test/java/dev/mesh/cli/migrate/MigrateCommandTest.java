@@ -74,8 +74,8 @@ class MigrateCommandTest {
         "'mesh retry' refuses them: early-failed.",
         "no longer be read by name: config/kkkk",
         "notes.txt",
-        "'mesh migrate %s --local-to".formatted(c),
-        "'mesh restore " + target);
+        "run: mesh migrate %s --local-to".formatted(c),
+        "run: mesh restore " + target);
     assertEquals(0, Sample.mesh("migrate", c, "--local-to", folder.resolve("new")).exitCode());
     assertEquals(before, sample.fingerprint());
   }
