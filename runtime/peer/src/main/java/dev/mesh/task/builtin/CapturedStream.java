@@ -11,6 +11,8 @@ import java.io.Reader;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -26,6 +28,9 @@ final class CapturedStream implements AutoCloseable {
 
   private static final long POLL_MILLIS = 100;
   private static final int MAX_IDLE_POLLS = 20;
+
+  /** A short command would otherwise spend much of its time on two new threads. */
+  private static final Executor READERS = Executors.newCachedThreadPool(CapturedStream::newReader);
 
   private final long maxBytes;
   private final Spool kept = new Spool(HEAP_BYTES);
@@ -48,9 +53,13 @@ final class CapturedStream implements AutoCloseable {
    * @param listener gets all text as it arrives
    */
   void start(InputStream stream, Consumer<String> listener) {
-    Thread reader = new Thread(() -> drain(stream, listener), "mesh-exec-output");
+    READERS.execute(() -> drain(stream, listener));
+  }
+
+  private static Thread newReader(Runnable work) {
+    Thread reader = new Thread(null, work, "mesh-exec-output", 0, false);
     reader.setDaemon(true);
-    reader.start();
+    return reader;
   }
 
   private void drain(InputStream stream, Consumer<String> listener) {
