@@ -167,7 +167,13 @@ public final class Main implements Runnable {
     CommandLine command = e.getCommandLine();
     PrintWriter err = command.getErr();
     Console.of(command.getCommandSpec()).report("mesh: " + e.getMessage());
-    CommandLine.UnmatchedArgumentException.printSuggestions(e, err);
+    if (command.getCommand() instanceof RunCommand
+        && e instanceof CommandLine.UnmatchedArgumentException
+        && !List.of(args).contains("--")) {
+      err.println("Put -- before the command, as in: ls | mesh run -- wc -l");
+    } else {
+      CommandLine.UnmatchedArgumentException.printSuggestions(e, err);
+    }
     err.println("Try '" + command.getCommandSpec().qualifiedName() + " --help'.");
     return ExitCode.WRONG_USAGE;
   }

@@ -14,7 +14,9 @@ public final class CannotRunException extends IOException {
   }
 
   static CannotRunException noProgram(String program) {
-    return of(program, "No such file or directory");
+    String remedy =
+        program.contains(" ") ? "; give each word as an argument, or run the line with sh -c" : "";
+    return of(program, "No such file or directory" + remedy);
   }
 
   static CannotRunException notExecutable(String program) {

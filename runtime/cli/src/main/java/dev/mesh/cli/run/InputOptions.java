@@ -96,6 +96,9 @@ final class InputOptions {
               + " --each, -a, -0, -n, -I and --workdir");
       return Inputs.ofTasks(new Source(arguments.get(0)));
     }
+    if (arguments.contains(":::") || arguments.contains("::::")) {
+      warn("':::' is a word of the command here; pipe the inputs in, or give -a FILE");
+    }
     Commands commands = commands();
     if (each == null) {
       return lines(commands);

@@ -54,6 +54,9 @@ public final class RetryCommand implements Callable<Integer> {
                         .filter(task -> kind == null || kind.equals(task.path("kind").asText())))
                 .toList()
             : FailedTasks.ordered(client, ids);
+    if (failed.isEmpty()) {
+      mesh.console().report("mesh: no such task has failed");
+    }
     for (String id : failed) {
       complete &= retry(client, id);
     }

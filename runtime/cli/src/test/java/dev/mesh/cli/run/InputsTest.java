@@ -164,6 +164,12 @@ class InputsTest {
   }
 
   @Test
+  void saysThatInputsAfterColonsAreWords() throws IOException {
+    assertEquals(List.of("echo ::: a b"), lines("-a", file("b"), "--", "echo", ":::", "a"));
+    assertTrue(warnings.toString().contains("':::' is a word"), warnings::toString);
+  }
+
+  @Test
   void refusesOptionsThatWouldHaveNoEffect() {
     assertRefused("takes none of", () -> lines("--workdir", "a", file(TASK)));
     assertRefused("leave out -a and -0", () -> lines("--each", "*", "-0", "--", "x"));
