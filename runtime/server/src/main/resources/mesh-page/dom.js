@@ -1,6 +1,6 @@
 // Builds elements. Data of the mesh only ever becomes text nodes, so it cannot inject markup.
 
-const SVG_TAGS = new Set(['svg', 'g', 'line', 'circle', 'path', 'text']);
+const SVG_TAGS = new Set(['svg', 'g', 'line', 'circle', 'rect', 'path', 'polyline', 'text', 'title']);
 const SHORT_TEXT = 22;
 const SYMBOLS = { good: '✓', warn: '!', bad: '✕', busy: '▸', quiet: '○' };
 const STATES = {
@@ -9,6 +9,7 @@ const STATES = {
   bad: ['failed', 'no-quorum', 'rejected', 'no'],
   busy: ['running', 'awarded', 'open'],
 };
+const HANDLERS = ['onclick', 'onsubmit', 'onchange', 'oninput', 'onkeydown', 'ontoggle'];
 
 const isShown = value => value !== undefined && value !== null && value !== false && value !== '';
 
@@ -28,7 +29,10 @@ export function el(selector, ...children) {
   return element;
 }
 
-/** Replaces the content of an element. Unchanged nodes stay, and with them the focus and selected text. */
+/**
+ * Replaces the content of an element. A node with unchanged attributes stays, and with it the focus, the selected text
+ * and what the user has typed or unfolded. A `data-key` keeps such a node from being reused for another subject.
+ */
 export function fill(element, ...content) {
   patch(element, el('div', content));
 }
@@ -38,10 +42,18 @@ function patch(shown, wanted) {
   children.forEach((child, i) => {
     const old = shown.childNodes[i];
     if (!old) shown.append(child);
-    else if (old.cloneNode().isEqualNode(child.cloneNode())) patch(old, child);
-    else old.replaceWith(child);
+    else if (!isSame(old, child)) old.replaceWith(child);
+    else if (old instanceof Element && old.localName !== 'output') {
+      HANDLERS.filter(name => old[name] !== child[name]).forEach(name => old[name] = child[name]);
+      patch(old, child);
+    }
   });
   [...shown.childNodes].slice(children.length).forEach(rest => rest.remove());
+}
+
+function isSame(old, wanted) {
+  if (old.localName === 'details' && wanted.localName === 'details') wanted.open = old.open;
+  return old.cloneNode().isEqualNode(wanted.cloneNode());
 }
 
 export const toneOf = state => Object.keys(STATES).find(tone => STATES[tone].includes(state)) ?? 'quiet';
@@ -61,7 +73,7 @@ export function time(iso) {
   return iso && el('time', { datetime: iso, title: iso }, isToday ? date.toLocaleTimeString() : date.toLocaleString());
 }
 
-/** Makes a table. `columns` maps each heading to a function that makes a row's cell. */
+/** Makes a table. `columns` maps each heading to a function that makes a row's cell. A row's key is its id or name. */
 export function table(rows, whenEmpty, columns) {
   if (rows.length === 0) return el('p.card.quiet', whenEmpty);
   const wrapped = content => el(typeof content === 'string' && content.length <= SHORT_TEXT ? 'div.short' : 'div', content);
@@ -69,24 +81,28 @@ export function table(rows, whenEmpty, columns) {
     Object.entries(columns).map(([label, cell]) => el('td', { 'data-label': label }, wrapped(cell(row))));
   return el('table',
     el('thead', el('tr', Object.keys(columns).map(label => el('th', { scope: 'col' }, label)))),
-    el('tbody', rows.map(row => el('tr', cells(row)))));
+    el('tbody', rows.map(row => el('tr', { 'data-key': row.id ?? row.name ?? row.kind }, cells(row)))));
 }
 
 export const field = (label, attributes) => el('label', label, el('input', attributes));
 
+const busyForms = new WeakSet();
+
 /** Makes a form with one button. The text that `action` returns or throws appears beside the button. */
 export function form(label, action, ...fields) {
-  const button = el('button', label);
-  const outcome = el('output');
   async function onsubmit(event) {
     event.preventDefault();
-    button.disabled = true;
+    const shown = event.target;
+    if (busyForms.has(shown)) return;
+    const report = content => fill(shown.lastChild, content);
+    busyForms.add(shown);
+    report(el('span.quiet', '…'));
     try {
-      fill(outcome, await action(Object.fromEntries(new FormData(event.target)), text => fill(outcome, text)));
+      report(await action(Object.fromEntries(new FormData(shown)), report));
     } catch (failure) {
-      fill(outcome, badge(failure.message, 'bad'));
+      report(badge(failure.message, 'bad'));
     }
-    button.disabled = false;
+    busyForms.delete(shown);
   }
-  return el('form.row', { onsubmit, 'aria-label': label }, fields, button, outcome);
+  return el('form.row', { onsubmit, 'aria-label': label }, fields, el('button', label), el('output'));
 }

@@ -5,12 +5,38 @@
 
 import { readEvents, useToken } from './api.js';
 import { badge, el, field, fill, form } from './dom.js';
-import { groups, overview, peers } from './cluster.js';
-import { decisions, locks, schedules } from './coordination.js';
-import { metrics } from './metrics.js';
-import { task, tasks } from './tasks.js';
+import * as agents from './agents.js';
+import * as decisions from './decisions.js';
+import * as groups from './groups.js';
+import * as locks from './locks.js';
+import * as memory from './memory.js';
+import * as metrics from './metrics.js';
+import * as overview from './overview.js';
+import * as peers from './peers.js';
+import * as replication from './replication.js';
+import * as schedules from './schedules.js';
+import * as tasks from './tasks.js';
 
-const VIEWS = new Map(Object.entries({ '': overview, peers, groups, tasks, decisions, locks, schedules, metrics }));
+/** The navigation. `#/NAME` shows the view `all`, and `#/NAME/ID` shows the view `one`. */
+const SECTIONS = {
+  Work: [
+    { name: '', label: 'Overview', all: overview.overview },
+    { name: 'tasks', label: 'Tasks', all: tasks.tasks, one: tasks.task },
+    { name: 'task-groups', label: 'Groups', all: groups.groups, one: groups.group },
+    { name: 'schedules', label: 'Schedules', all: schedules.schedules, one: schedules.schedule },
+  ],
+  Coordination: [
+    { name: 'memory', label: 'Memory', all: memory.memory },
+    { name: 'agents', label: 'Agents', all: agents.agents },
+    { name: 'locks', label: 'Locks', all: locks.locks },
+    { name: 'decisions', label: 'Decisions', all: decisions.decisions },
+  ],
+  Cluster: [
+    { name: 'peers', label: 'Peers', all: peers.peers },
+    { name: 'replication', label: 'Replication', all: replication.replication },
+    { name: 'metrics', label: 'Metrics', all: metrics.metrics },
+  ],
+};
 const RECONNECT_MILLIS = 2000;
 const main = document.querySelector('main');
 const connection = document.querySelector('#connection');
@@ -20,19 +46,30 @@ let parts;
 let stream;
 
 function show() {
-  const [path, query] = location.hash.slice(2).split('?');
-  const [name, id] = path.split('/');
-  const view = name === 'tasks' && id ? task : VIEWS.get(name) ?? (() => [el('h1', 'There is no such page')]);
+  // Without a group's name, #/groups is the earlier address of the replication.
+  const moved = location.hash.replace(/^#\/groups\/?$/, '#/replication').replace(/^#\/groups\b/, '#/task-groups');
+  if (moved !== location.hash) history.replaceState(null, '', moved);
+  const [, name = '', id, query] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
+  const { all, one } = Object.values(SECTIONS).flat().find(it => it.name === name) ?? {};
+  const view = (id && one) || all || (() => [el('h1', 'There is no such page')]);
   parts = new Map([['health', { path: '/v1/health', element: connection, render: healthBadge }]]);
-  main.replaceChildren(el('div', view({ id, query: new URLSearchParams(query), live })));
+  main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
   document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
   connect();
 }
 
+function decode(text = '') {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
 function live(path, render, renderProblem = message => el('p.card', badge(message, 'bad'))) {
   const element = el('div', el('p.quiet', 'Loading…'));
-  parts.set('abcdef'[parts.size], { path, element, render, renderProblem });
+  parts.set('abcdefghij'[parts.size], { path, element, render, renderProblem });
   return element;
 }
 
@@ -80,4 +117,7 @@ addEventListener('hashchange', () => {
   scrollTo(0, 0);
 });
 document.addEventListener('visibilitychange', connect);
+fill(document.querySelector('header nav'), Object.entries(SECTIONS).map(([title, views]) => el('div',
+  el('p', title),
+  views.filter(it => it.all).map(it => el('a', { href: `#/${it.name}` }, it.label)))));
 show();

@@ -27,11 +27,16 @@ import java.util.regex.Pattern;
  */
 final class LiveRoutes {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");
+
+  /** The paths that can be followed. Their routes answer with one JSON value. */
   private static final Pattern PATH =
       Pattern.compile(
-          "/v1/(health|status|peers|consensus|tasks|kinds|decisions|locks|schedules|metrics)(/([\\w.:-]|%3A)++)*+(\\?([\\w.:=&-]|%3A)*+)?");
-  private static final int MAX_PATH_LENGTH = 700;
-  private static final int MAX_PATHS = 6;
+          "/v1/(health|status|peers|consensus|metrics|tasks|kinds|failures|groups|schedules"
+              + "|counts|activity|memory|agents|decisions|locks)"
+              + "(/[\\w.:%~!*'()$-]++)*+(\\?[\\w.:%~!*'()$+,=&-]*+)?");
+
+  private static final int MAX_PATH_LENGTH = 4000;
+  private static final int MAX_PATHS = 10;
   private static final int MAX_STREAMS = 64;
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 

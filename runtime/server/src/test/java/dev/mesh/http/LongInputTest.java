@@ -24,7 +24,7 @@ class LongInputTest extends RouteTest {
     assertAnswer(
         400, "nesting depth", send("POST", "/v1/tasks", task.formatted("payload", nested(1_000))));
     assertAnswer(400, "too deep", send("POST", "/mcp", nested(1_001)));
-    assertAnswer(400, "cannot be followed", get("/v1/live?a=/v1/tasks" + "/a".repeat(340) + "!"));
+    assertAnswer(400, "cannot be followed", get("/v1/live?a=/v1/tasks" + "/a".repeat(340) + "%5E"));
 
     String schedule = "{\"when\":\"%s\",\"task\":{\"kind\":\"echo\"}}";
     String cron = "1|".repeat(500) + "1 * * * *";

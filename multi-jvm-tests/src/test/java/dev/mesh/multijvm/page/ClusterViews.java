@@ -1,0 +1,32 @@
+package dev.mesh.multijvm.page;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.multijvm.support.Browser;
+import dev.mesh.testkit.MeshCluster;
+import java.io.IOException;
+import java.util.List;
+
+/** Drives the views of a cluster of three peers, while the peers die one by one. */
+final class ClusterViews extends Views {
+  private final MeshCluster cluster;
+
+  ClusterViews(Browser browser, MeshCluster cluster) {
+    super(browser, cluster.mesh(0), cluster.peer(0).address().base().toString());
+    this.cluster = cluster;
+  }
+
+  @Override
+  void check() throws IOException {
+    look("groups", "replication", "$tasks", "3 of 3 answer");
+    look("metrics", "metrics", "Mean round-trip time");
+    assertEquals(List.of(), browser.errors());
+
+    cluster.kill(2);
+    look("peers", "peers", "reported by");
+    cluster.kill(1);
+    look("", "no-quorum", "cannot take writes", "does not answer");
+    cluster.kill(0);
+    browser.awaitText("no connection");
+  }
+}

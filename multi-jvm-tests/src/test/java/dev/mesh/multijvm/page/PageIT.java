@@ -1,0 +1,129 @@
+package dev.mesh.multijvm.page;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.typesafe.config.ConfigFactory;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.cli.security.KeyFolder;
+import dev.mesh.client.ClientException;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
+import dev.mesh.multijvm.support.Browser;
+import dev.mesh.multijvm.support.Programs;
+import dev.mesh.node.MeshNode;
+import dev.mesh.testkit.MeshCluster;
+import dev.mesh.testkit.MeshTest;
+import dev.mesh.testkit.TestClient;
+import dev.mesh.testkit.TestClients;
+import dev.mesh.testkit.TestPeer;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Uses the live page as a person does. The subclasses of {@link Views} have the steps. */
+class PageIT {
+  private static Browser browser;
+  private static MeshNode shared;
+
+  @BeforeAll
+  static void start(@TempDir Path folder) {
+    Map<String, Object> settings =
+        Map.of(
+            "mesh.data-dir",
+            folder.toString(),
+            "mesh.http.port",
+            0,
+            "pekko.remote.artery.canonical.port",
+            Ports.free());
+    shared = MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)));
+    browser = new Browser();
+    TestClient client = TestClients.of(shared.url());
+    await().atMost(TestPeer.TIMEOUT).until(client::health, Optional.of("ok")::equals);
+  }
+
+  @AfterAll
+  static void stop() {
+    Optional.ofNullable(shared).ifPresent(MeshNode::abort);
+    Optional.ofNullable(browser).ifPresent(Browser::close);
+  }
+
+  @BeforeEach
+  void leaveThePage() {
+    browser.open("about:blank");
+    browser.errors();
+  }
+
+  @Test
+  void overview() throws Exception {
+    check(new OverviewViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
+  void tasks() throws Exception {
+    check(new TaskViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
+  void coordination() throws Exception {
+    check(new CoordinationViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  private static void check(Views views) throws Exception {
+    views.check();
+    assertEquals(List.of(), browser.errors());
+  }
+
+  @MeshTest(mode = MeshTest.Mode.ONE_JVM)
+  void cluster(MeshCluster cluster) throws Exception {
+    new ClusterViews(browser, cluster).check();
+  }
+
+  @Test
+  void aSecureMeshShowsDataOnlyForAToken(@TempDir Path folder) throws Exception {
+    KeyFolder authority = new KeyFolder(folder);
+    authority.init();
+    Path keys = authority.issue(KeyFolder.FIRST, List.of(), Duration.ofDays(1));
+    Map<String, Object> settings =
+        Map.of(
+            "mesh.security.keys",
+            keys.toString(),
+            "mesh.data-dir",
+            folder.resolve("data").toString(),
+            "mesh.http.port",
+            0,
+            "pekko.remote.artery.canonical.port",
+            Ports.free());
+    try (MeshNode node = MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)))) {
+      await()
+          .atMost(TestPeer.TIMEOUT)
+          .untilAsserted(() -> Programs.mesh(0, "status", "--keys", keys, "--mesh", node.url()));
+      String token =
+          Programs.mesh(
+                  0, "token", "add", "reader", "--role=read", "--keys", keys, "--mesh", node.url())
+              .replaceAll("(?s).*(mesh_\\w{64}).*", "$1");
+      browser.open(node.url() + "/#/tasks");
+      browser.awaitText("needs a valid token");
+      browser.enter("token", token);
+      browser.awaitText("No task matches");
+      browser.enter("payload", "forbidden");
+      browser.awaitText("role");
+      MeshClient reader =
+          new MeshClient(
+              List.of(URI.create(node.url())),
+              Credentials.of(authority.authority()).withToken(token),
+              Duration.ZERO);
+      assertThrows(ClientException.class, () -> reader.post("/v1/backups", new byte[0]));
+      assertThrows(ClientException.class, () -> reader.get("/v1/live?a=/v1/tokens"));
+    }
+  }
+}
