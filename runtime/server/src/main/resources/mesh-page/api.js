@@ -17,9 +17,12 @@ async function request(path, options) {
   return response;
 }
 
+/** Calls a route. After a write, the event `meshwrite` tells the page to read its data again. */
 export async function call(method, path, body) {
   const signal = AbortSignal.timeout(ANSWER_MILLIS);
-  return (await request(path, { method, body: JSON.stringify(body), signal })).json();
+  const response = await request(path, { method, body: JSON.stringify(body), signal });
+  if (method !== 'GET') dispatchEvent(new Event('meshwrite'));
+  return response.status === 204 ? undefined : response.json();
 }
 
 /** Reads server-sent events until the stream ends. The browser's EventSource could not send a token. */

@@ -9,6 +9,7 @@ const STATES = {
   bad: ['failed', 'no-quorum', 'rejected', 'no'],
   busy: ['running', 'awarded', 'open'],
 };
+const NUMBERS = new Intl.NumberFormat(undefined, { maximumFractionDigits: 2 });
 const HANDLERS = ['onclick', 'onsubmit', 'onchange', 'oninput', 'onkeydown', 'ontoggle'];
 
 const isShown = value => value !== undefined && value !== null && value !== false && value !== '';
@@ -64,7 +65,7 @@ export const badge = (text, tone = toneOf(text)) =>
   el(`span.badge.${tone}`, el('span', { 'aria-hidden': 'true' }, `${SYMBOLS[tone]} `), text);
 
 export const lines = items => items.map(item => el('div', item));
-export const number = value => value?.toLocaleString(undefined, { maximumFractionDigits: 2 });
+export const number = value => value === undefined || value === null ? undefined : NUMBERS.format(value);
 export const figure = (label, value) => isShown(value) && el('div.card', el('p.quiet', label), el('p.large', value));
 
 export function time(iso) {
@@ -72,6 +73,26 @@ export function time(iso) {
   const isToday = date.toDateString() === new Date().toDateString();
   return iso && el('time', { datetime: iso, title: iso }, isToday ? date.toLocaleTimeString() : date.toLocaleString());
 }
+
+const UNITS = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1000]];
+
+/** Writes a duration in its largest unit, like "3 min" or "1.5 s". */
+export function duration(millis) {
+  const [unit, size] = UNITS.find(([, it]) => millis >= it) ?? ['ms', 1];
+  const count = millis / size;
+  return `${number(count < 10 && unit !== 'min' ? Math.floor(10 * count) / 10 : Math.floor(count))} ${unit}`;
+}
+
+function distance(iso) {
+  const seconds = Math.trunc((Date.now() - Date.parse(iso)) / 1000);
+  if (seconds === 0) return 'now';
+  return seconds > 0 ? `${duration(1000 * seconds)} ago` : `in ${duration(-1000 * seconds)}`;
+}
+
+/** Shows a time as "3 min ago" or "in 3 min". The text follows the browser's clock. */
+export const ago = iso => iso && el('time.ago', { datetime: iso, title: new Date(iso).toLocaleString() }, distance(iso));
+
+setInterval(() => document.querySelectorAll('time.ago').forEach(it => fill(it, distance(it.dateTime))), 1000);
 
 /** Makes a table. `columns` maps each heading to a function that makes a row's cell. A row's key is its id or name. */
 export function table(rows, whenEmpty, columns) {

@@ -38,12 +38,15 @@ const SECTIONS = {
   ],
 };
 const RECONNECT_MILLIS = 2000;
+const EVENT_NAMES = 'abcdefghij';
+const QUIET_MILLIS = 150;
 const main = document.querySelector('main');
 const connection = document.querySelector('#connection');
 
-/** The parts of the current view, by the names of their events. */
+/** The parts of the current view, by the paths that they follow. */
 let parts;
 let stream;
+let refreshTimer;
 
 function show() {
   // Without a group's name, #/groups is the earlier address of the replication.
@@ -52,7 +55,7 @@ function show() {
   const [, name = '', id, query] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
   const { all, one } = Object.values(SECTIONS).flat().find(it => it.name === name) ?? {};
   const view = (id && one) || all || (() => [el('h1', 'There is no such page')]);
-  parts = new Map([['health', { path: '/v1/health', element: connection, render: healthBadge }]]);
+  parts = new Map([['/v1/health', [{ element: connection, render: healthBadge, renderProblem: problem }]]]);
   main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
   document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
@@ -67,9 +70,11 @@ function decode(text = '') {
   }
 }
 
-function live(path, render, renderProblem = message => el('p.card', badge(message, 'bad'))) {
+const problem = message => el('p.card', badge(message, 'bad'));
+
+function live(path, render, renderProblem = problem) {
   const element = el('div', el('p.quiet', 'Loading…'));
-  parts.set('abcdefghij'[parts.size], { path, element, render, renderProblem });
+  parts.set(path, [...parts.get(path) ?? [], { element, render, renderProblem }]);
   return element;
 }
 
@@ -81,9 +86,10 @@ async function connect() {
   stream?.abort();
   stream = new AbortController();
   const { signal } = stream;
-  const paths = new URLSearchParams([...parts].map(([name, part]) => [name, part.path]));
+  const paths = new URLSearchParams([...parts.keys()].map((path, i) => [EVENT_NAMES[i], path]));
+  const onEvent = (name, answer) => signal.aborted || parts.get(paths.get(name))?.forEach(part => update(part, answer));
   while (!signal.aborted && !document.hidden) {
-    const failure = await readEvents(`/v1/live?${paths}`, signal, update).catch(error => error);
+    const failure = await readEvents(`/v1/live?${paths}`, signal, onEvent).catch(error => error);
     if (signal.aborted) return;
     if (failure?.status === 401) return askForToken();
     document.body.classList.add('stale');
@@ -92,9 +98,13 @@ async function connect() {
   }
 }
 
-function update(name, { status, body, more }) {
-  const part = parts.get(name);
-  fill(part.element, status === 200 ? part.render(body, more) : part.renderProblem(body.message));
+function update(part, { status, body, more }) {
+  try {
+    fill(part.element, status === 200 ? part.render(body, more) : part.renderProblem(body.message));
+  } catch (failure) {
+    reportError(failure); // the other parts go on
+    fill(part.element, problem(`This part cannot be shown (${failure.message}). Reload the page.`));
+  }
   document.body.classList.remove('stale');
 }
 
@@ -116,6 +126,11 @@ addEventListener('hashchange', () => {
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
 });
+addEventListener('meshwrite', () => {
+  clearTimeout(refreshTimer); // many writes in a row cause one refresh
+  refreshTimer = setTimeout(connect, QUIET_MILLIS);
+});
+document.querySelector('#skip').onclick = () => main.focus();
 document.addEventListener('visibilitychange', connect);
 fill(document.querySelector('header nav'), Object.entries(SECTIONS).map(([title, views]) => el('div',
   el('p', title),

@@ -1,9 +1,13 @@
-// The peers, as a picture and as a table.
+// The peers: whether one can be stopped, their load, and the ledgers and shards that they hold.
 
 import { badge, el, number, symbolOf, table, toneOf } from './dom.js';
+import { isLedger, leader, replicas } from './replication.js';
 
 export const peers = ({ live }) => [
   el('h1', 'Peers'),
+  live('/v1/status', status => el('div.card', status.safeToStopOne
+    ? badge('It is safe to stop one peer.', 'good')
+    : badge(`Do not stop a peer: ${status.notSafeBecause}.`, 'warn'))),
   live('/v1/peers', all => [
     graph(all),
     table(all, 'This peer knows no peers yet.', {
@@ -11,13 +15,33 @@ export const peers = ({ live }) => [
       Status: it => [badge(it.status), it.why && el('div', it.why)],
       Zone: it => it.zone,
       Address: it => it.address,
-      Running: it => `${it.load.running} of ${it.load.slots}`,
+      Running: it => it.load.slots !== undefined && `${it.load.running} of ${it.load.slots}`,
       Latency: it => it.latencyMs && `${number(it.latencyMs)} ms`,
       Reputation: it => number(it.reputation),
       Capabilities: it => it.capabilities.join(', '),
     }),
   ]),
+  el('h2', 'Ledgers'),
+  el('p.quiet', 'A ledger keeps tasks, and its leader gives them to workers.'),
+  live('/v1/consensus', all => table(all.filter(isLedger).map((it, i) => ({ ...it, id: i })), 'There is no ledger yet.', {
+    Ledger: it => `Ledger ${it.id}`,
+    Leader: leader,
+    Replicas: replicas,
+  })),
+  el('h2', 'Shards'),
+  el('p.quiet', 'A shard makes one peer responsible for a ledger, for tasks with hash placement, or for schedules.'),
+  live('/v1/status', ({ shards }) => table(shards, 'No peer hosts a shard now.', {
+    Peer: it => it.peer,
+    Ledgers: share(shards, 'ledgers'),
+    'Hash placement': share(shards, 'hash'),
+    Schedules: share(shards, 'schedules'),
+  })),
 ];
+
+function share(shards, type) {
+  const max = shards.reduce((sum, it) => sum + it[type], 0);
+  return it => [el('meter', { value: it[type], max: max || 1, 'aria-hidden': 'true' }), ` ${it[type]} of ${max}`];
+}
 
 /** Draws the peers on a circle. A band joins the peers of a zone, and lines join neighbours. */
 export function graph(all) {

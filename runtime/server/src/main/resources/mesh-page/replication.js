@@ -1,17 +1,25 @@
 // The replicated logs, and the peers that hold them.
 
-import { badge, el, lines, number, table, time } from './dom.js';
+import { badge, el, number, table, time } from './dom.js';
+
+const SERVICES = new Map([['mesh/locks', 'locks and sessions'], ['mesh/decisions', 'decisions'], ['mesh/pbft-decisions', 'decisions']]);
+
+export const isLedger = log => log.name === '$tasks';
+export const leader = log => log.leader ?? log.primary ?? badge('none', 'bad');
 
 export const replication = ({ live }) => [
   el('h1', 'Replication'),
-  live('/v1/consensus', all => table(all, 'There are no groups yet.', {
-    Group: it => it.name ?? it.group,
+  el('p.quiet', 'Each log is copied to several peers, and takes writes while a majority of them answers. ',
+    el('code', 'mesh status'), ' calls a log a group.'),
+  live('/v1/consensus', all => table(all.map(it => ({ ...it, id: it.group })), 'There are no logs yet.', {
+    Log: it => [it.group, it.name && it.name !== it.group && el('span.quiet', ` ${it.name}`)],
+    Keeps: contentOf,
     Protocol: it => it.protocol === 'pbft' ? `pBFT, tolerates ${it.tolerates}` : 'Raft',
-    Leader: it => it.leader ?? it.primary ?? badge('none', 'bad'),
+    Leader: leader,
     'Term or view': it => it.term ?? it.view,
     Commit: it => number(it.commit),
     Lag: it => number(it.lag),
-    Members: it => members(it.members),
+    Replicas: it => members(it.members),
   })),
   live('/v1/consensus/evidence', all => all.length > 0 && [
     el('h2', 'Evidence'),
@@ -25,9 +33,19 @@ export const replication = ({ live }) => [
   ]),
 ];
 
+function contentOf(log) {
+  if (isLedger(log)) return 'tasks';
+  if (log.name) return SERVICES.get(log.name) ?? 'a state machine';
+  return log.group === '0' ? 'the directory' : 'memory and events';
+}
+
+const troubleOf = it => (!it.reachable && 'silent') || (it.faulty && 'faulty')
+  || (it.role === 'unreadable' && 'unreadable') || (!it.voter && 'catching up');
+const member = it => troubleOf(it) ? badge(`${it.id} is ${troubleOf(it)}`, 'warn') : badge(it.id, 'good');
+
+export const replicas = log => el('div.chips', log.members.map(member));
+
 function members(all) {
-  const troubleOf = it => (!it.reachable && 'silent') || (it.faulty && 'faulty')
-    || (it.role === 'unreadable' && 'unreadable') || (!it.voter && 'catching up');
-  const troubled = all.filter(troubleOf).map(it => badge(`${it.id} is ${troubleOf(it)}`, 'warn'));
-  return troubled.length > 0 ? lines(troubled) : badge(`${all.length} of ${all.length} answer`, 'good');
+  const troubled = all.filter(troubleOf);
+  return troubled.length > 0 ? el('div.chips', troubled.map(member)) : badge(`${all.length} of ${all.length} answer`, 'good');
 }

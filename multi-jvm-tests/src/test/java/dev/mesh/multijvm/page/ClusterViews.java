@@ -19,11 +19,14 @@ final class ClusterViews extends Views {
   @Override
   void check() throws IOException {
     look("groups", "replication", "$tasks", "3 of 3 answer");
+    look("peers", "peers", "safe to stop one peer", "Ledger 0", " of 128", " of 16");
+    browser.press("Replication");
+    browser.awaitText("the directory");
     look("metrics", "metrics", "Mean round-trip time");
     assertEquals(List.of(), browser.errors());
 
     cluster.kill(2);
-    look("peers", "peers", "reported by");
+    look("peers", "peer-lost", "reported by", "is silent", "Do not stop a peer");
     cluster.kill(1);
     look("", "no-quorum", "cannot take writes", "does not answer");
     cluster.kill(0);

@@ -3,6 +3,7 @@ package dev.mesh.multijvm.page;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.client.Ports;
@@ -19,11 +20,15 @@ import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestClients;
 import dev.mesh.testkit.TestPeer;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,6 +86,23 @@ class PageIT {
   private static void check(Views views) throws Exception {
     views.check();
     assertEquals(List.of(), browser.errors());
+  }
+
+  @Test
+  void followsOnlyAnswersThatAreOneJsonValue() throws Exception {
+    Views.join(shared.mesh().orElseThrow().memory("raw", String.class).put("key", "\n\nevent: b"));
+    assertEquals(
+        400, TestClients.of(shared.url()).get("/v1/live?a=/v1/memory/raw%3Fwatch%3Dtrue").status());
+    try (Stream<String> lines =
+        HttpClient.newHttpClient()
+            .send(
+                HttpRequest.newBuilder(URI.create(shared.url() + "/v1/live?a=/v1/memory/raw/key"))
+                    .build(),
+                HttpResponse.BodyHandlers.ofLines())
+            .body()) {
+      String answer = lines.filter(line -> line.startsWith("data:")).findFirst().orElseThrow();
+      assertTrue(answer.contains("does not answer with one JSON value"), answer);
+    }
   }
 
   @MeshTest(mode = MeshTest.Mode.ONE_JVM)

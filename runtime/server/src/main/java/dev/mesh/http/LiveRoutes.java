@@ -9,6 +9,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.Target;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -22,13 +23,14 @@ import java.util.regex.Pattern;
 
 /**
  * The route {@code /v1/live?NAME=PATH&...}, which supplies the data for the live status page
- * ({@link PageRoutes}). The route reads each path about once a second with the caller's rights, and
- * sends the answer as the server-sent event {@code NAME} whenever the answer has changed.
+ * ({@link PageRoutes}). The route reads each path again and again ({@link LivePace}) with the
+ * caller's rights, and sends the answer as the server-sent event {@code NAME} whenever the answer
+ * has changed.
  */
 final class LiveRoutes {
   private static final Pattern NAME = Pattern.compile("[a-z]{1,20}");
 
-  /** The paths that can be followed. Their routes answer with one JSON value. */
+  /** The paths that can be followed. */
   private static final Pattern PATH =
       Pattern.compile(
           "/v1/(health|status|peers|consensus|metrics|tasks|kinds|failures|groups|schedules"
@@ -38,15 +40,6 @@ final class LiveRoutes {
   private static final int MAX_PATH_LENGTH = 4000;
   private static final int MAX_PATHS = 10;
   private static final int MAX_STREAMS = 64;
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
-
-  /**
-   * The delay before a read is repeated, as a multiple of the read's duration. It limits the cost
-   * of slow reads, such as a search through many tasks.
-   */
-  private static final int PAUSE_FACTOR = 5;
-
-  private static final Duration MAX_AGE_EPOCHS = Duration.ofSeconds(20);
 
   private final BiFunction<String, Call, CompletionStage<Response>> reads;
   private final AtomicInteger streams = new AtomicInteger();
@@ -88,7 +81,8 @@ final class LiveRoutes {
   private static boolean isValid(Map.Entry<String, String> path) {
     return NAME.matcher(path.getKey()).matches()
         && path.getValue().length() <= MAX_PATH_LENGTH
-        && PATH.matcher(path.getValue()).matches();
+        && PATH.matcher(path.getValue()).matches()
+        && !Target.parse(path.getValue()).query().containsKey("watch");
   }
 
   /** Reads one path again and again, until the stream ends. */
@@ -97,6 +91,7 @@ final class LiveRoutes {
     private final String path;
     private final Call call;
     private final Outlet out;
+    private final long openedNanos = System.nanoTime();
     private byte[] latest = {};
 
     Follower(String name, String path, Call call, Outlet out) {
@@ -113,12 +108,22 @@ final class LiveRoutes {
       long startNanos = System.nanoTime();
       ServerSentEvents.room(out)
           .thenCompose(room -> reads.apply(path, call))
+          .thenApply(this::requireJson)
           .exceptionally(JsonResponses::problem)
           .thenAccept(
               answer -> {
                 send(event(name, answer));
                 readAgain(System.nanoTime() - startNanos);
               });
+    }
+
+    private Response requireJson(Response answer) {
+      if (!JsonResponses.TYPE.equals(answer.headers().get("Content-Type"))
+          || answer.producer().isPresent()) {
+        throw Problem.invalid(
+            "%.300s does not answer with one JSON value; read it by itself".formatted(path));
+      }
+      return answer;
     }
 
     private void send(byte[] event) {
@@ -129,8 +134,8 @@ final class LiveRoutes {
     }
 
     private void readAgain(long tookNanos) {
-      long slowNanos = Math.min(PAUSE_FACTOR * tookNanos, MAX_AGE_EPOCHS.toNanos());
-      long pauseNanos = Math.max(INTERVAL.toNanos(), slowNanos) - tookNanos;
+      Duration age = Duration.ofNanos(System.nanoTime() - openedNanos);
+      long pauseNanos = LivePace.pause(path, age, Duration.ofNanos(tookNanos)).toNanos();
       var unused =
           call.exchange().eventLoop().schedule(this::read, pauseNanos, TimeUnit.NANOSECONDS);
     }
