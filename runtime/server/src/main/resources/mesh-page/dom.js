@@ -97,7 +97,11 @@ setInterval(() => document.querySelectorAll('time.ago').forEach(it => fill(it, d
 /** Makes a table. `columns` maps each heading to a function that makes a row's cell. A row's key is its id or name. */
 export function table(rows, whenEmpty, columns) {
   if (rows.length === 0) return el('p.card.quiet', whenEmpty);
-  const wrapped = content => el(typeof content === 'string' && content.length <= SHORT_TEXT ? 'div.short' : 'div', content);
+  function wrapped(content) {
+    const cell = el('div', content);
+    cell.className = cell.textContent.length <= SHORT_TEXT ? 'short' : 'long';
+    return cell;
+  }
   const cells = row =>
     Object.entries(columns).map(([label, cell]) => el('td', { 'data-label': label }, wrapped(cell(row))));
   return el('table',

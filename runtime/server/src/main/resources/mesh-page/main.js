@@ -79,7 +79,7 @@ function live(path, render, renderProblem = problem) {
 }
 
 const healthBadge = ({ status, peer }) =>
-  status === 'ok' ? badge(`live from ${peer}`, 'good') : badge(`${peer} is ${status}; its data may be old`, 'warn');
+  status === 'ok' ? badge(['live from ', el('span', peer)], 'good') : badge(`${peer} is ${status}; its data may be old`, 'warn');
 
 /** Follows the parts of the view. A hidden tab has no stream, because browsers allow only a few. */
 async function connect() {

@@ -9,7 +9,7 @@ export const peers = ({ live }) => [
     ? badge('It is safe to stop one peer.', 'good')
     : badge(`Do not stop a peer: ${status.notSafeBecause}.`, 'warn'))),
   live('/v1/peers', all => [
-    graph(all),
+    all.length > 1 && graph(all),
     table(all, 'This peer knows no peers yet.', {
       Peer: it => it.id,
       Status: it => [badge(it.status), it.why && el('div', it.why)],
