@@ -34,9 +34,14 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
     }
   }
 
+  /** Returns whether an agent or a swarm can have this name. */
+  public static boolean isName(String name) {
+    return Names.isValid(name, MAX_NAME, "._-") && !KEYWORDS.contains(name);
+  }
+
   /** Returns the name of an agent or a swarm if it is valid, and throws otherwise. */
   public static String checkName(String what, String name) {
-    if (!Names.isValid(name, MAX_NAME, "._-") || KEYWORDS.contains(name)) {
+    if (!isName(name)) {
       throw new SwarmException(
           "'%.100s' cannot be the name of %s; use 1 to %d letters, digits, '.', '_' or '-', but not 'all' or 'current'"
               .formatted(name, what, MAX_NAME));

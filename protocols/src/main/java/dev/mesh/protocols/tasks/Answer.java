@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -157,6 +158,11 @@ public sealed interface Answer {
   record Preview(String id, String kind, int priority, Bytes payload) {}
 
   record FoundGroup(long call, TaskGroup group) implements Answer {}
+
+  /**
+   * Task groups by name. A group without tasks is forgotten, and only holds a place in the page.
+   */
+  record Groups(long call, Map<String, TaskGroup> groups) implements Answer {}
 
   /** The ledger has refused the call, and nothing has changed. */
   record Refused(long call, Reason reason, String message) implements Answer {}

@@ -188,6 +188,16 @@ public sealed interface Call {
    */
   record GetGroup(long number, String group, long waitMillis) implements Call {}
 
+  /**
+   * Lists the task groups whose names begin with {@code prefix}, in alphabetical order.
+   *
+   * @param after the list begins after this name; empty to begin with the first
+   */
+  record ListGroups(long number, String prefix, String after, int limit) implements Call {}
+
+  /** Lists the tasks that programs outside the mesh hold under these sessions. */
+  record ListHeld(long number, Set<String> sessions, int limit) implements Call {}
+
   /** Cancels the open tasks of a task group. The ledger answers when all of them have ended. */
   record CancelGroup(long number, String group) implements Call {}
 

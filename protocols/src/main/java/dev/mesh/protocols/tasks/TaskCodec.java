@@ -50,6 +50,8 @@ public final class TaskCodec {
   private static final int DELIVER = 18;
   private static final int READ_STEPS = 19;
   private static final int SEAL = 20;
+  private static final int LIST_GROUPS = 30;
+  private static final int LIST_HELD = 29;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -63,6 +65,7 @@ public final class TaskCodec {
   private static final int DELIVERED = 10;
   private static final int HISTORY = 11;
   private static final int SEALED = 12;
+  private static final int GROUPS = 30;
 
   private TaskCodec() {}
 
@@ -93,6 +96,10 @@ public final class TaskCodec {
       out.u8(GET_PAUSED).i64(it.number());
     } else if (call instanceof Call.GetGroup it) {
       out.u8(GET_GROUP).i64(it.number()).text(it.group()).i64(it.waitMillis());
+    } else if (call instanceof Call.ListGroups it) {
+      out.u8(LIST_GROUPS).i64(it.number()).text(it.prefix()).text(it.after()).i32(it.limit());
+    } else if (call instanceof Call.ListHeld it) {
+      out.u8(LIST_HELD).i64(it.number()).texts(it.sessions()).i32(it.limit());
     } else if (call instanceof Call.CancelGroup it) {
       out.u8(CANCEL_GROUP).i64(it.number()).text(it.group());
     } else if (call instanceof Call.Signal it) {
@@ -137,6 +144,8 @@ public final class TaskCodec {
       case SEAL -> new Call.Seal(number);
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
+      case LIST_GROUPS -> new Call.ListGroups(number, in.text(), in.text(), in.i32());
+      case LIST_HELD -> new Call.ListHeld(number, Set.copyOf(in.texts()), in.i32());
       case SIGNAL -> new Call.Signal(number, in.text(), in.text(), in.optionalText(), in.bytes());
       case READ_STEPS -> new Call.ReadSteps(number, in.text(), in.i64(), in.i32());
       case CLAIM ->
@@ -192,6 +201,9 @@ public final class TaskCodec {
       out.u8(CLAIMED).i64(it.call()).list(it.tasks(), TaskCodec::write);
     } else if (answer instanceof Answer.FoundGroup it) {
       it.group().writeTo(out.u8(FOUND_GROUP).i64(it.call()));
+    } else if (answer instanceof Answer.Groups it) {
+      out.u8(GROUPS).i64(it.call());
+      out.list(it.groups().entrySet(), (one, to) -> one.getValue().writeTo(to.text(one.getKey())));
     } else if (answer instanceof Answer.Refused it) {
       out.u8(REFUSED).i64(it.call()).constant(it.reason()).text(it.message());
     } else if (answer instanceof Answer.Sealed it) {
@@ -215,6 +227,7 @@ public final class TaskCodec {
       case REFUSED -> new Answer.Refused(call, in.constant(Reason.values()), in.text());
       case CLAIMED -> new Answer.Claimed(call, in.list(TaskCodec::readAward));
       case FOUND_GROUP -> new Answer.FoundGroup(call, TaskGroup.readFrom(in));
+      case GROUPS -> new Answer.Groups(call, readGroups(in));
       case READY ->
           new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
       case COUNTED -> QueryCodec.readCounted(call, in);
@@ -224,6 +237,14 @@ public final class TaskCodec {
       case HISTORY -> new Answer.History(call, in.list(Steps.Step::readFrom), in.flag());
       default -> throw unknown("answer", code);
     };
+  }
+
+  private static Map<String, TaskGroup> readGroups(BinaryReader in) {
+    Map<String, TaskGroup> groups = new HashMap<>();
+    for (int left = in.i32(); left > 0; left--) {
+      groups.put(in.text(), TaskGroup.readFrom(in));
+    }
+    return groups;
   }
 
   private static void write(Answer.Preview task, BinaryWriter out) {

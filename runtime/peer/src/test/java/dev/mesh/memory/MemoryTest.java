@@ -15,6 +15,8 @@ import dev.mesh.MeshOfOne;
 import dev.mesh.json.MeshJson;
 import dev.mesh.memory.Change.Kind;
 import dev.mesh.memory.service.MemorySettings;
+import dev.mesh.peer.Peer;
+import dev.mesh.persistence.machine.memory.MemoryQuery;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,6 +69,23 @@ class MemoryTest {
         MemoryException.Code.INVALID,
         refused(MemoryException.class, memory.replace("k", value, WriteOptions.ifVersion(first)))
             .code());
+  }
+
+  @Test
+  void listsNamespacesByPrefixAndLeavesOutHiddenOnes() {
+    for (String name : List.of("z", "zz", "zz.b", "zz.hid.1", "zz.open1", "zy.other", "zz.ä")) {
+      join(mesh.memory(name).put("z.key", bytes("1")));
+      join(mesh.memory(name).put("zz", bytes("2")));
+    }
+    assertEquals(
+        List.of("zz.b", "zz.ä", "zz.hid.1", "zz.open1"), namespaces(Optional.empty(), "", 9));
+    assertEquals(List.of("zz.b", "zz.ä"), namespaces(Optional.empty(), "", 2));
+    assertEquals(List.of("zz.open1"), namespaces(Optional.of("zz.hid."), "zz.ä", 1));
+  }
+
+  private static List<String> namespaces(Optional<String> except, String after, int limit) {
+    MemoryQuery.Namespaces query = new MemoryQuery.Namespaces("zz.", except, after, limit);
+    return join(Peer.get(mesh.system()).memory().namespaces(query, Consistency.LINEARIZABLE));
   }
 
   private static <T> T join(CompletionStage<T> stage) {

@@ -1,6 +1,7 @@
 package dev.mesh.http;
 
 import dev.mesh.http.api.MeshApi;
+import dev.mesh.http.api.MeshApi.NamespaceSearch;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -27,17 +28,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The routes below {@code /v1/memory}. {@code /{namespace}} lists entries, watches them, commits
- * transactions, and reports the usage. {@code /{namespace}/{key}} reads and writes one value; the
- * HTTP body holds the value's bytes. A key may be any UTF-8 text, including slashes and {@code ..}.
- * The {@code ETag} is the version of the value. The headers {@code If-Match} and {@code
- * If-None-Match} make a write conditional.
+ * The routes below {@code /v1/memory}, which itself lists the namespaces. {@code /{namespace}}
+ * lists entries, watches them, commits transactions, and reports the usage. {@code
+ * /{namespace}/{key}} reads and writes one value; the HTTP body holds the value's bytes. A key may
+ * be any UTF-8 text, including slashes and {@code ..}. The {@code ETag} is the version of the
+ * value. The headers {@code If-Match} and {@code If-None-Match} make a write conditional.
  */
 final class MemoryRoutes {
 
   private static final String NAMESPACE = "/v1/memory/{namespace}";
   private static final String KEY = NAMESPACE + "/{key...}";
   private static final long DEFAULT_LIMIT = 100;
+  private static final int NAMESPACES_PER_PAGE = 100;
 
   private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
 
@@ -57,11 +59,26 @@ final class MemoryRoutes {
         Route.post(NAMESPACE, writing(this::commit)),
         Route.put(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
         Route.delete(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
-        Route.get("/v1/memory", MemoryRoutes::noKey).with(Route.Trait.MISTAKE));
+        Route.get("/v1/memory", this::namespaces).taking("prefix", "after", "consistency"));
   }
 
   private static CompletionStage<Response> noKey(Call call) {
     throw Problem.invalid("the path has no key; use /v1/memory/{namespace}/{key}");
+  }
+
+  private CompletionStage<Response> namespaces(Call call) {
+    Consistency consistency = consistency(call);
+    NamespaceSearch query =
+        new NamespaceSearch(
+            call.parameter("prefix").orElse(""),
+            call.caller().hiddenNamespaces(),
+            call.parameter("after").orElse(""),
+            NAMESPACES_PER_PAGE + 1);
+    return mesh.namespaces(query, consistency)
+        .orElseThrow(() -> Problem.starting(mesh.health()))
+        .thenApply(
+            names -> JsonResponses.ok(MemoryJson.writeNamespaces(names, NAMESPACES_PER_PAGE)))
+        .thenApply(page -> JsonResponses.markStale(consistency == Consistency.STALE, page));
   }
 
   private Route.Handler reading(BiFunction<Memory, Call, CompletionStage<Response>> action) {

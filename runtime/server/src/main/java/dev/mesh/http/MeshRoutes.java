@@ -9,6 +9,7 @@ import dev.mesh.http.route.Route;
 import dev.mesh.http.route.Router;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.mcp.McpRoute;
+import dev.mesh.mcp.tools.AgentsRoute;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -46,7 +47,7 @@ final class MeshRoutes implements AutoCloseable {
                 new KindRoutes(mesh).routes(),
                 new ScheduleRoutes(mesh).routes(),
                 new DecisionRoutes(mesh, settings).routes(),
-                List.of(new McpRoute(mesh, threads).route()),
+                List.of(new McpRoute(mesh, threads).route(), new AgentsRoute(mesh).route()),
                 metrics.routes(),
                 events.routes(),
                 new PeerRoutes(mesh).routes(),

@@ -11,15 +11,18 @@ import dev.mesh.http.route.Route;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.WorkLists;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The routes below {@code /v1/groups}: count, await and cancel the tasks of a group, and record the
- * beginning and end of the job that these tasks form.
+ * The routes below {@code /v1/groups}: list the groups, count, await and cancel the tasks of a
+ * group, and record the beginning and end of the job that these tasks form.
  */
 final class TaskGroupRoutes {
+  private static final long DEFAULT_LIMIT = 100;
+
   private final MeshApi mesh;
   private final HttpSettings settings;
 
@@ -30,12 +33,29 @@ final class TaskGroupRoutes {
 
   List<Route> routes() {
     return List.of(
+        Route.get("/v1/groups", this::list).taking("prefix", "after", "limit"),
         Route.get("/v1/groups/{name}", this::read).taking("wait"),
         Route.delete("/v1/groups/{name}", call -> count(tasks().cancelGroup(call.path("name")))),
         Route.post("/v1/groups/{name}/begin", this::begin),
         Route.post(
             "/v1/groups/{name}/end",
             call -> end(tasks(), call.path("name")).thenApply(JsonResponses::ok)));
+  }
+
+  private CompletionStage<Response> list(Call call) {
+    int limit = call.number("limit", 1, WorkLists.MAX_GROUPS).orElse(DEFAULT_LIMIT).intValue();
+    return mesh.workLists()
+        .orElseThrow(() -> Problem.starting(mesh.health()))
+        .groups(call.parameter("prefix").orElse(""), call.parameter("after").orElse(""), limit)
+        .thenApply(
+            page -> {
+              ObjectNode json = JsonResponses.object();
+              page.groups().stream()
+                  .map(TaskGroupRoutes::json)
+                  .forEach(json.putArray("groups")::add);
+              page.after().ifPresent(name -> json.put("after", name));
+              return JsonResponses.ok(json);
+            });
   }
 
   private CompletionStage<Response> read(Call call) {

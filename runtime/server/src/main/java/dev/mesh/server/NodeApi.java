@@ -11,6 +11,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.lock.Locks;
+import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
@@ -19,6 +20,7 @@ import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.status.Diagnoses;
 import dev.mesh.peer.status.PbftOverview;
+import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
@@ -30,6 +32,8 @@ import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.MeshTasks;
+import dev.mesh.task.calls.WorkLists;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
@@ -259,6 +263,20 @@ final class NodeApi implements MeshApi {
   @Override
   public Optional<Memory> memory(String namespace) {
     return node.mesh().map(mesh -> services(mesh).memory().namespace(namespace));
+  }
+
+  @Override
+  public Optional<CompletionStage<List<String>>> namespaces(
+      NamespaceSearch search, Consistency consistency) {
+    MemoryQuery.Namespaces query =
+        new MemoryQuery.Namespaces(
+            search.prefix(), search.except(), search.after(), search.limit());
+    return node.mesh().map(mesh -> services(mesh).memory().namespaces(query, consistency));
+  }
+
+  @Override
+  public Optional<WorkLists> workLists() {
+    return tasks().map(tasks -> ((MeshTasks) tasks).lists());
   }
 
   @Override

@@ -46,6 +46,41 @@ final class MemoryKeys {
     return end;
   }
 
+  static byte[] entriesEnd() {
+    return new byte[] {ENTRY + 1};
+  }
+
+  static String namespaceOfEntry(byte[] entry) {
+    return new String(entry, 1 + Short.BYTES, lengthAt(entry, 1), StandardCharsets.UTF_8);
+  }
+
+  /** Returns the first key after {@code entry} at which namespaces with this prefix can begin. */
+  static byte[] nextNamespaces(byte[] entry, String prefix) {
+    int length = lengthAt(entry, 1);
+    byte[] sameLength = namespaces(length, prefix);
+    return Arrays.compareUnsigned(entry, sameLength) < 0
+        ? sameLength
+        : namespaces(length + 1, prefix);
+  }
+
+  /**
+   * Returns the first key after the namespaces with this prefix that are as long as the entry's.
+   */
+  static byte[] namespacesEnd(byte[] entry, String prefix) {
+    byte[] end = namespaces(lengthAt(entry, 1), prefix);
+    end[end.length - 1]++;
+    return end;
+  }
+
+  private static byte[] namespaces(int length, String prefix) {
+    byte[] start = utf8(prefix);
+    return ByteBuffer.allocate(1 + Short.BYTES + start.length)
+        .put(ENTRY)
+        .putShort((short) length)
+        .put(start)
+        .array();
+  }
+
   /** Returns how many bytes the namespace and the key of an entry take. */
   static int nameBytes(byte[] entry) {
     return entry.length - 1 - Short.BYTES;

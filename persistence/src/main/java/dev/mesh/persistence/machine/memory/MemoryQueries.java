@@ -47,6 +47,8 @@ final class MemoryQueries {
         return changedKeys(view, it).encode();
       } else if (query instanceof MemoryQuery.Stamped it) {
         return StampedEntry.encodeAll(stamped(view, it));
+      } else if (query instanceof MemoryQuery.Namespaces it) {
+        return new BinaryWriter(64).texts(namespaces(view, it)).done();
       }
       throw new IllegalStateException("no answer to " + query);
     }
@@ -131,6 +133,46 @@ final class MemoryQueries {
           });
     }
     return found;
+  }
+
+  /**
+   * Lists namespaces. Reads one row of each listed namespace, and jumps over the unwanted ones with
+   * at most three reads for each length of a name.
+   */
+  private static List<String> namespaces(GroupView view, MemoryQuery.Namespaces query) {
+    List<String> found = new ArrayList<>();
+    byte[] from =
+        query.after().isEmpty()
+            ? MemoryKeys.entry("", "")
+            : MemoryKeys.entriesEnd(query.after(), "");
+    while (found.size() < query.limit()) {
+      Optional<byte[]> row = firstEntry(view, from);
+      if (row.isEmpty()) {
+        break;
+      }
+      String name = MemoryKeys.namespaceOfEntry(row.get());
+      if (query.except().filter(name::startsWith).isPresent()) {
+        from = MemoryKeys.namespacesEnd(row.get(), query.except().get());
+      } else if (name.startsWith(query.prefix())) {
+        found.add(name);
+        from = MemoryKeys.entriesEnd(name, "");
+      } else {
+        from = MemoryKeys.nextNamespaces(row.get(), query.prefix());
+      }
+    }
+    return found;
+  }
+
+  private static Optional<byte[]> firstEntry(GroupView view, byte[] from) {
+    List<byte[]> rows = new ArrayList<>(1);
+    view.scan(
+        from,
+        MemoryKeys.entriesEnd(),
+        (row, value) -> {
+          rows.add(row);
+          return false;
+        });
+    return rows.stream().findFirst();
   }
 
   private static DuePage boundTo(GroupView view, MemoryQuery.BoundTo query) {

@@ -6,6 +6,8 @@ import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -140,6 +142,27 @@ public sealed interface MemoryQuery {
     }
   }
 
+  /**
+   * Lists the namespaces that have entries and begin with {@code prefix}, in {@link #ORDER}. The
+   * answer is a list of texts.
+   *
+   * @param except the list leaves out the namespaces with this prefix
+   * @param after the list begins after this namespace; empty to begin with the first
+   */
+  record Namespaces(String prefix, Optional<String> except, String after, int limit)
+      implements MemoryQuery {
+    /** The order in the store: shorter names first, and then by their bytes. */
+    public static final Comparator<String> ORDER =
+        Comparator.comparing(name -> MemoryKeys.entry(name, ""), Arrays::compareUnsigned);
+
+    static final int KIND = 10;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(prefix).optionalText(except).text(after).i32(limit);
+    }
+  }
+
   static MemoryQuery decode(Bytes query) {
     BinaryReader in = new BinaryReader(query);
     int format = in.u8();
@@ -157,6 +180,7 @@ public sealed interface MemoryQuery {
       case BoundTo.KIND -> new BoundTo(in.texts(), in.i32());
       case ChangedKeys.KIND -> new ChangedKeys(in.i64(), in.i32());
       case Stamped.KIND -> new Stamped(in.i64(), in.optional(StampedEntry::readFrom), in.i32());
+      case Namespaces.KIND -> new Namespaces(in.text(), in.optionalText(), in.text(), in.i32());
       default -> throw new MalformedException("a memory query has the unknown kind " + kind);
     };
   }

@@ -137,10 +137,31 @@ final class CallHandler {
       replies.answer(caller, new Answer.Paused(it.number(), state.paused()));
     } else if (call instanceof Call.GetGroup it) {
       getGroup(caller, it, it.group(), it.waitMillis());
+    } else if (call instanceof Call.ListGroups it) {
+      replies.answer(
+          caller,
+          new Answer.Groups(it.number(), state.groups(it.prefix(), it.after(), it.limit())));
+    } else if (call instanceof Call.ListHeld it) {
+      replies.answer(caller, listHeld(it));
     } else if (call instanceof Call.CancelGroup it) {
       parts.chores().cancelGroup(it.group());
       getGroup(caller, it, it.group(), Call.Get.UNTIL_END);
     }
+  }
+
+  private Answer.Listed listHeld(Call.ListHeld call) {
+    return Answer.Listed.of(
+        call.number(),
+        state.heldTasks().stream()
+            .filter(
+                task ->
+                    task.award()
+                        .flatMap(it -> it.worker().session())
+                        .filter(call.sessions()::contains)
+                        .isPresent())
+            .limit(call.limit())
+            .map(task -> awards.view(task).brief())
+            .toList());
   }
 
   private Optional<TaskRow> open(String id) {

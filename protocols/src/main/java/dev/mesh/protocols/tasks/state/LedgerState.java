@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -228,6 +229,11 @@ public final class LedgerState {
   /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
   public Optional<TaskGroup> group(String name) {
     return groups.get(name);
+  }
+
+  /** Returns the first task groups after a name. A forgotten group may be there, without tasks. */
+  public Map<String, TaskGroup> groups(String prefix, String after, int limit) {
+    return groups.page(prefix, after, limit);
   }
 
   /** Returns the paused kinds, in alphabetical order. */

@@ -9,7 +9,10 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -56,6 +59,19 @@ final class TaskGroups {
   private static Stored decode(Bytes value) {
     BinaryReader in = new BinaryReader(value);
     return new Stored(TaskGroup.readFrom(in), in.i32());
+  }
+
+  /** Reads at most {@code limit} rows. A group that waits for {@link #sweep} has no tasks. */
+  Map<String, TaskGroup> page(String prefix, String after, int limit) {
+    Key table = Table.GROUPS.key();
+    Key first = table.endingIn(prefix);
+    Key from = Collections.max(List.of(first, table.endingIn(after).next()));
+    Map<String, TaskGroup> page = new HashMap<>();
+    for (Row row : rows.first(from, first.end(), limit)) {
+      Stored stored = decode(row.value());
+      page.put(row.key().endingAfter(table, 0), isKept(stored) ? stored.group() : TaskGroup.EMPTY);
+    }
+    return page;
   }
 
   /** Visits all groups. This reads the whole table. */

@@ -4,6 +4,7 @@ import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.FoundGroup;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Answer.Refused;
@@ -12,6 +13,7 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class TaskGroupWaitersTest {
@@ -58,6 +60,22 @@ class TaskGroupWaitersTest {
     desk.call(new Call.CancelGroup(desk.nextCall(), "g"));
     assertEquals(2, answer().cancelled());
     assertEquals(1, desk.state.kinds().openTasks());
+  }
+
+  @Test
+  void listsStoredAndNewGroupsByPrefixInPages() {
+    List.of("a", "job-1", "job-3").forEach(name -> desk.submitToGroup(name, name));
+    desk.checkpoint();
+    List.of("job", "job-2", "k").forEach(name -> desk.submitToGroup(name, name));
+    assertEquals(Set.of("job", "job-1", "job-2"), list("job", "", 3));
+    assertEquals(Set.of("job-3"), list("job", "job-2", 3));
+    assertEquals(Set.of(), list("job", "k", 3));
+    assertEquals(6, list("", "", 10).size());
+  }
+
+  private Set<String> list(String prefix, String after, int limit) {
+    desk.call(new Call.ListGroups(desk.nextCall(), prefix, after, limit));
+    return assertInstanceOf(Answer.Groups.class, desk.answers.get(0)).groups().keySet();
   }
 
   @Test

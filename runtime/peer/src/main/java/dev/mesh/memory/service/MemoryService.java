@@ -5,6 +5,7 @@ import dev.mesh.groups.calls.CommitSignals;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Change;
+import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MemoryException.Code;
@@ -13,8 +14,10 @@ import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.Slices;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.memory.Lifetime;
 import dev.mesh.persistence.machine.memory.MemoryCommand;
+import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.protocols.GroupId;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -29,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
@@ -105,6 +109,27 @@ public final class MemoryService {
     return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
         .thenApply(
             done -> asked.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList());
+  }
+
+  /**
+   * Lists the namespaces of all groups. Fails unless all groups answer.
+   *
+   * @throws MemoryException if a text of the query is too long
+   */
+  public CompletionStage<List<String>> namespaces(
+      MemoryQuery.Namespaces query, Consistency consistency) {
+    checkText("prefix", query.prefix());
+    checkText("namespace to list after", query.after());
+    return Stages.each(
+            IntStream.rangeClosed(1, settings.groups()).mapToObj(GroupId::new).toList(),
+            group -> new ReplicatedMemory(this, "", group).namespaces(query, consistency))
+        .thenApply(
+            parts ->
+                parts.stream()
+                    .flatMap(List::stream)
+                    .sorted(MemoryQuery.Namespaces.ORDER)
+                    .limit(query.limit())
+                    .toList());
   }
 
   MemorySettings settings() {

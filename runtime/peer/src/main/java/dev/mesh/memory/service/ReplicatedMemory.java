@@ -19,6 +19,7 @@ import dev.mesh.persistence.machine.memory.MemoryCommand.Transact;
 import dev.mesh.persistence.machine.memory.MemoryLimits;
 import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.persistence.machine.memory.MemoryTotals;
+import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.util.LinkedHashMap;
@@ -212,6 +213,12 @@ final class ReplicatedMemory implements Memory {
         () ->
             ask(new MemoryQuery.Totals(), Consistency.STALE)
                 .thenApply(answer -> usage(MemoryTotals.decode(answer))));
+  }
+
+  /** Lists the namespaces of this namespace's group. */
+  CompletionStage<List<String>> namespaces(MemoryQuery.Namespaces query, Consistency consistency) {
+    return checked(
+        () -> ask(query, consistency).thenApply(answer -> new BinaryReader(answer).texts()));
   }
 
   private MemoryUsage usage(MemoryTotals totals) {

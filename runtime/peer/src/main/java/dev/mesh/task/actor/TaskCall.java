@@ -31,6 +31,8 @@ final class TaskCall extends OpenCalls.Call<Answer> {
     this.changes =
         !(call instanceof Call.Get
             || call instanceof Call.GetGroup
+            || call instanceof Call.ListGroups
+            || call instanceof Call.ListHeld
             || call instanceof Call.GetPaused
             || call instanceof Call.GetCounts
             || call instanceof Call.ListTasks);

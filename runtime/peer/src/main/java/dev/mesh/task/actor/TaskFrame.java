@@ -126,6 +126,8 @@ sealed interface TaskFrame {
       return bytes(listed.tasks(), Answer.TaskView::bytes);
     } else if (answer instanceof Answer.Ready ready) {
       return (ready.ready().size() + ready.held().size()) * OTHER_BYTES;
+    } else if (answer instanceof Answer.Groups groups) {
+      return groups.groups().size() * ITEM_BYTES;
     } else if (answer instanceof Answer.History history) {
       return history.steps().stream().mapToInt(Steps::bytesOf).sum();
     } else if (answer instanceof Answer.Counted counted) {

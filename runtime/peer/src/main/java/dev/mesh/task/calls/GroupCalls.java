@@ -70,15 +70,17 @@ final class GroupCalls {
     return answers.stream()
         .filter(it -> !(it instanceof Answer.Refused no && no.reason() == Answer.Reason.NOT_FOUND))
         .map(answer -> ((Answer.FoundGroup) LedgerClient.accepted(answer)).group())
-        .map(
-            it ->
-                new TaskGroup(
-                    name, it.open(), it.completed(), it.failed(), it.cancelled(), it.expired()))
+        .map(it -> named(name, it))
         .reduce(GroupCalls::plus)
         .orElseThrow(() -> LedgerClient.exception((Answer.Refused) answers.get(0)));
   }
 
-  private static TaskGroup plus(TaskGroup one, TaskGroup other) {
+  static TaskGroup named(String name, dev.mesh.protocols.tasks.ledger.TaskGroup it) {
+    return new TaskGroup(
+        name, it.open(), it.completed(), it.failed(), it.cancelled(), it.expired());
+  }
+
+  static TaskGroup plus(TaskGroup one, TaskGroup other) {
     return new TaskGroup(
         one.name(),
         one.open() + other.open(),

@@ -297,6 +297,11 @@ public final class MeshTasks implements Tasks {
     return claims;
   }
 
+  /** Returns the lists that only the HTTP routes offer. */
+  public WorkLists lists() {
+    return new WorkLists(ledgers);
+  }
+
   // ---- groups
 
   @Override

@@ -54,6 +54,11 @@ public record Caller(Optional<String> name, Role role) {
     }
   }
 
+  /** Returns the prefix of the namespaces that the caller may not read; empty for an admin. */
+  public Optional<String> hiddenNamespaces() {
+    return has(Role.ADMIN) ? Optional.empty() : Optional.of(INTERNAL);
+  }
+
   /**
    * Returns the name under which the caller votes, claims tasks or sends messages. This is the name
    * of the caller's token, or {@code stated} if the caller may use any name.

@@ -5,12 +5,14 @@ import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.lock.Locks;
+import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.WorkLists;
 import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
 import java.time.Instant;
@@ -95,6 +97,20 @@ public interface MeshApi {
    */
   Optional<Memory> memory(String namespace);
 
+  /**
+   * Lists namespaces of the shared memory, without any check of rights; empty while the peer
+   * starts.
+   */
+  default Optional<CompletionStage<List<String>>> namespaces(
+      NamespaceSearch query, Consistency consistency) {
+    return Optional.empty();
+  }
+
+  /** Returns the lists of task groups and claimed tasks; empty while the peer starts. */
+  default Optional<WorkLists> workLists() {
+    return Optional.empty();
+  }
+
   /** Returns the sessions and locks; empty while the peer starts. */
   Optional<Locks> locks();
 
@@ -112,6 +128,14 @@ public interface MeshApi {
 
   /** Returns the registry of peers; empty while the peer starts. */
   Optional<RegistryApi> registry();
+
+  /**
+   * Selects the namespaces that begin with {@code prefix}. Shorter names come first.
+   *
+   * @param except leaves out the namespaces with this prefix
+   * @param after the list begins after this name; empty to begin with the first
+   */
+  record NamespaceSearch(String prefix, Optional<String> except, String after, int limit) {}
 
   /**
    * The state of the peer.

@@ -16,6 +16,7 @@ import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.Transaction;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.protocols.Bytes;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -44,6 +45,13 @@ public final class MemoryJson {
       json.put("after", lastKey);
     }
     return json;
+  }
+
+  /** Writes the first {@code limit} names, and the cursor {@code after} if there are more. */
+  public static ObjectNode writeNamespaces(List<String> names, int limit) {
+    ObjectNode json = JsonResponses.object();
+    names.stream().limit(limit).forEach(json.putArray("namespaces")::add);
+    return names.size() > limit ? json.put("after", names.get(limit - 1)) : json;
   }
 
   public static ObjectNode write(MemoryUsage usage) {

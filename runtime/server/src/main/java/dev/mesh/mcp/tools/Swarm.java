@@ -173,6 +173,14 @@ final class Swarm {
                     : agents().thenApply(stored.get().value()::abandoned));
   }
 
+  /** Returns the reservations of these agents that have not expired. Writes nothing. */
+  CompletionStage<Reservations> reservationsOf(Roster agents) {
+    return reservations
+        .get(SwarmKeys.RESERVATIONS)
+        .thenApply(stored -> stored.map(it -> it.value()).orElse(Reservations.NONE))
+        .thenApply(all -> all.without(all.abandoned(agents)).at(clock.millis()));
+  }
+
   CompletionStage<AssignedTasks> updateAssignedTasks(
       String agent, UnaryOperator<AssignedTasks> change) {
     return TypedMemory.internal(memory, AssignedTasks.class)

@@ -1,0 +1,95 @@
+package dev.mesh.task.calls;
+
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskGroup;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.actor.LedgerClient;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** Lists the task groups and the claimed tasks of all ledgers. No list reads waiting tasks. */
+public final class WorkLists {
+  /** The most groups in a page. */
+  public static final int MAX_GROUPS = 1000;
+
+  /** The most claimed tasks that one ledger lists. */
+  private static final int MAX_HELD = 500;
+
+  /**
+   * Task groups in alphabetical order.
+   *
+   * @param after the name after which the next page begins; empty on the last page
+   */
+  public record GroupPage(List<TaskGroup> groups, Optional<String> after) {}
+
+  /**
+   * Claimed tasks, in the order of their ids.
+   *
+   * @param isCut whether the sessions may hold more tasks
+   */
+  public record Held(Map<String, List<TaskView>> bySession, boolean isCut) {}
+
+  private final LedgerClient ledgers;
+
+  WorkLists(LedgerClient ledgers) {
+    this.ledgers = ledgers;
+  }
+
+  /**
+   * Returns a page of the groups whose names begin with {@code prefix}.
+   *
+   * @param after the page begins after this name; empty to begin with the first
+   * @throws dev.mesh.task.InvalidTaskException if no name can begin with one of the texts
+   */
+  public CompletionStage<GroupPage> groups(String prefix, String after, int limit) {
+    Stream.of(prefix, after).filter(it -> !it.isEmpty()).forEach(Task::checkGroup);
+    return ledgers
+        .callAll(number -> new Call.ListGroups(number, prefix, after, limit + 1))
+        .thenApply(answers -> merge(answers, limit));
+  }
+
+  /** Adds up the first {@code limit + 1} groups of each ledger. */
+  static GroupPage merge(List<Answer> answers, int limit) {
+    SortedMap<String, TaskGroup> all = new TreeMap<>();
+    for (Answer answer : answers) {
+      ((Answer.Groups) answer)
+          .groups()
+          .forEach((name, part) -> all.merge(name, GroupCalls.named(name, part), GroupCalls::plus));
+    }
+    List<TaskGroup> first = all.values().stream().limit(limit).toList();
+    return new GroupPage(
+        first.stream().filter(it -> it.completed() > 0 || !it.isCompleted()).toList(),
+        all.size() > limit ? Optional.of(first.get(limit - 1).name()) : Optional.empty());
+  }
+
+  /** Returns the tasks that programs outside the mesh hold under these sessions. */
+  public CompletionStage<Held> heldUnder(Set<String> sessions) {
+    return ledgers
+        .callAll(number -> new Call.ListHeld(number, sessions, MAX_HELD))
+        .thenApply(answers -> held(answers.stream().map(Answer.Listed.class::cast).toList()));
+  }
+
+  private static Held held(List<Answer.Listed> parts) {
+    Map<String, List<TaskView>> bySession = new HashMap<>();
+    for (Answer.Listed part : parts) {
+      for (Answer.TaskView task : part.tasks()) {
+        String session = task.record().award().flatMap(it -> it.worker().session()).orElseThrow();
+        bySession.computeIfAbsent(session, any -> new ArrayList<>()).add(TaskViews.of(task, false));
+      }
+    }
+    bySession.values().forEach(tasks -> tasks.sort(Comparator.comparing(TaskView::id)));
+    return new Held(
+        bySession, parts.stream().anyMatch(it -> it.isCut() || it.tasks().size() == MAX_HELD));
+  }
+}

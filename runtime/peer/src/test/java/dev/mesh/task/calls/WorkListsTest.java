@@ -1,0 +1,44 @@
+package dev.mesh.task.calls;
+
+import static dev.mesh.protocols.tasks.ledger.TaskGroup.EMPTY;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.TaskCodec;
+import dev.mesh.task.TaskGroup;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class WorkListsTest {
+  private static final List<Answer> LEDGERS =
+      List.of(
+          new Answer.Groups(1, Map.of("a", EMPTY.plusOpen(1), "b", EMPTY, "d", EMPTY.plusOpen(1))),
+          new Answer.Groups(2, Map.of("a", EMPTY.plusOpen(2), "c", EMPTY.plusOpen(4))));
+
+  @Test
+  void addsUpTheLedgersAndGoesOnAfterAForgottenGroup() {
+    assertEquals(
+        new WorkLists.GroupPage(List.of(new TaskGroup("a", 3, 0, 0, 0, 0)), Optional.of("b")),
+        WorkLists.merge(LEDGERS, 2));
+    assertEquals(Optional.empty(), WorkLists.merge(LEDGERS, 4).after());
+  }
+
+  @Test
+  void callsAndAnswersSurviveTheirBinaryForm() {
+    for (Call call :
+        List.of(new Call.ListGroups(1, "a", "b", 2), new Call.ListHeld(1, Set.of("s"), 2))) {
+      BinaryWriter out = new BinaryWriter(64);
+      TaskCodec.write(call, out);
+      assertEquals(call, TaskCodec.readCall(new BinaryReader(out.done())));
+    }
+    BinaryWriter out = new BinaryWriter(64);
+    TaskCodec.write(LEDGERS.get(0), out);
+    assertEquals(LEDGERS.get(0), TaskCodec.readAnswer(new BinaryReader(out.done())));
+  }
+}
