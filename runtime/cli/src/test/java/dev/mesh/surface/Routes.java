@@ -175,6 +175,8 @@ final class Routes {
     both("POST /v1/kinds/{kind=other}/resume");
     peer.ok("DELETE /v1/groups/{name=g}");
     peer.ok("GET /v1/groups/{name=g}?wait=1s");
+    submit("{'kind':'echo','group':'g2'}");
+    assertEquals("g", peer.ok("GET /v1/groups?prefix=g&after=a&limit=1").path("after").asText());
   }
 
   private void schedules() {
@@ -221,6 +223,7 @@ final class Routes {
     peer.ok("GET" + all);
     peer.ok("GET" + all + "?prefix=&after=a&limit=1&consistency=stale");
     peer.ok("GET" + all + "?usage=true");
+    peer.ok("GET /v1/memory?prefix=routes&after=a&consistency=stale");
     peer.call("GET" + all + "?watch=true&prefix=").until("ready").expect(200);
     JsonNode last = peer.call("PUT" + all + "/{key=e}").body("text/plain", "e").expect(200);
     peer.ok("DELETE" + all + "/{key=e}");
@@ -311,6 +314,24 @@ final class Routes {
     peer.call("POST /mcp?tools=all&agent=a&swarm=default")
         .body("application/json", "{'jsonrpc':'2.0','id':1,'method':'tools/list'}")
         .expect(200);
+    agents();
+  }
+
+  private void agents() {
+    submit("{'id':'a1','kind':'agent'}");
+    callTool("task_claim", "{'wait':'40s'}");
+    JsonNode token = unrecorded.ok("GET /v1/tasks/{id=a1}").get("token");
+    callTool("task_progress", "{'id':'a1','token':%s,'progress':'half'}".formatted(token));
+    callTool("reserve_paths", "{'paths':['src']}");
+    JsonNode page = peer.ok("GET /v1/agents?after=a");
+    assertEquals("half", page.at("/swarms/0/agents/0/tasks/0/progress").asText());
+    callTool("swarm_end", "{}");
+    unrecorded.ok("DELETE /v1/tasks/{id=a1}");
+  }
+
+  private void callTool(String name, String arguments) {
+    String call = "{'jsonrpc':'2.0','id':1,'method':'tools/call','params':{'name':'%s','arguments':%s}}";
+    unrecorded.call("POST /mcp?agent=a").body("application/json", call.formatted(name, arguments)).expect(200);
   }
 
   private void administer() {
