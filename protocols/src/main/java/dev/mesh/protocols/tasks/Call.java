@@ -216,6 +216,7 @@ public sealed interface Call {
    * @param phase only tasks in this phase
    * @param after the id of the task after which the list goes on
    * @param group only tasks of this task group
+   * @param idPrefix only tasks whose ids start with this text; empty in a list by time
    * @param byTime empty for a list in the order of the ids
    */
   record Filter(
@@ -223,11 +224,22 @@ public sealed interface Call {
       int limit,
       Optional<String> after,
       Optional<String> group,
+      String idPrefix,
       Optional<ByTime> byTime) {
     /** Selects a list in the order of the ids. */
     public Filter(
         Optional<Phase> phase, int limit, Optional<String> after, Optional<String> group) {
-      this(phase, limit, after, group, Optional.empty());
+      this(phase, limit, after, group, "", Optional.empty());
+    }
+
+    /** Selects a list of tasks with any ids. */
+    public Filter(
+        Optional<Phase> phase,
+        int limit,
+        Optional<String> after,
+        Optional<String> group,
+        Optional<ByTime> byTime) {
+      this(phase, limit, after, group, "", byTime);
     }
 
     public Comparator<ListKey> order() {
@@ -239,7 +251,7 @@ public sealed interface Call {
     /** Returns the filter for the next {@code more} tasks after a listed one. */
     public Filter following(ListKey last, int more) {
       Optional<ByTime> next = byTime.map(it -> it.following(last.submittedAt()));
-      return new Filter(phase, more, Optional.of(last.id()), group, next);
+      return new Filter(phase, more, Optional.of(last.id()), group, idPrefix, next);
     }
 
     public boolean accepts(TaskView task) {
@@ -256,7 +268,20 @@ public sealed interface Call {
 
     /** Returns whether a task with this key is in the range of the list. */
     public boolean accepts(ListKey key) {
-      return key.submittedAt() >= earliest() && key.submittedAt() <= latest() && isAfterCursor(key);
+      return key.submittedAt() >= earliest()
+          && key.submittedAt() <= latest()
+          && key.id().startsWith(idPrefix)
+          && isAfterCursor(key);
+    }
+
+    /** Returns a text that no id of a list in the order of the ids precedes. */
+    public String lowestId() {
+      return after.filter(id -> id.compareTo(idPrefix) > 0).orElse(idPrefix);
+    }
+
+    /** Returns whether this text is greater than all ids that start with the prefix. */
+    public boolean isPastPrefix(String id) {
+      return !id.startsWith(idPrefix) && id.compareTo(idPrefix) > 0;
     }
 
     public boolean acceptsKind(String other) {
