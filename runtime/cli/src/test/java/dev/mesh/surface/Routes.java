@@ -330,8 +330,12 @@ final class Routes {
   }
 
   private void callTool(String name, String arguments) {
-    String call = "{'jsonrpc':'2.0','id':1,'method':'tools/call','params':{'name':'%s','arguments':%s}}";
-    unrecorded.call("POST /mcp?agent=a").body("application/json", call.formatted(name, arguments)).expect(200);
+    String call =
+        "{'jsonrpc':'2.0','id':1,'method':'tools/call','params':{'name':'%s','arguments':%s}}";
+    unrecorded
+        .call("POST /mcp?agent=a")
+        .body("application/json", call.formatted(name, arguments))
+        .expect(200);
   }
 
   private void administer() {
