@@ -3,13 +3,16 @@ package dev.mesh.cli.demo;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
+import dev.mesh.cli.demo.shop.Shop;
 import dev.mesh.cli.job.Job;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteMesh;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -32,6 +35,9 @@ public final class DemoCommand implements Callable<Integer> {
   /** Turns off the JVM's optimizing compiler, because the demo is too short to benefit from it. */
   private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1";
 
+  /** Some of the shop's tasks fail on purpose, and nobody needs them for two weeks. */
+  private static final String SHOP_SETTINGS = "mesh.tasks.failed-retention = 1h\n";
+
   @Spec private CommandSpec spec;
 
   @Option(names = "--peers", defaultValue = "3", description = "Number of peers, 1 to 9 (3).")
@@ -49,11 +55,17 @@ public final class DemoCommand implements Callable<Integer> {
           "Kill one peer (kill -9) halfway through the job, and start it again at the end.")
   private boolean kill;
 
-  @Option(names = "--stay", description = "Keep the peers and their web page running until Ctrl-C.")
+  @Option(
+      names = "--stay",
+      description =
+          "Then run a pretend shop on the peers until Ctrl-C, to watch on their web page.")
   private boolean stay;
 
   @Option(names = "--json", description = "Print the summary as a JSON object on the last line.")
   private boolean json;
+
+  /** Set once the job is done, and read by the thread that handles Ctrl-C. */
+  private volatile Optional<Shop> shop = Optional.empty();
 
   @Override
   public Integer call() throws InterruptedException {
@@ -68,15 +80,17 @@ public final class DemoCommand implements Callable<Integer> {
     DemoJob job = DemoJob.of(folder == null ? LocalMesh.projectFolder() : folder);
     LocalMesh mesh =
         new LocalMesh(
-            LocalMesh.upCommand(), JAVA_OPTIONS, Folders.createTemporary("demo"), peers, "");
+            LocalMesh.upCommand(),
+            JAVA_OPTIONS,
+            Folders.createTemporary("demo"),
+            peers,
+            stay ? SHOP_SETTINGS : "");
     mesh.onSignal(() -> stopAndDelete(mesh));
     try {
       DemoSummary summary = run(console, mesh, job);
       print(console, summary);
       if (stay) {
-        console.report(
-            "The results are at %s/#/tasks; Ctrl-C stops the peers".formatted(mesh.urls().get(0)));
-        Thread.currentThread().join();
+        runShop(console, mesh);
       }
       stopAndDelete(mesh);
       return summary.exitCode();
@@ -92,7 +106,24 @@ public final class DemoCommand implements Callable<Integer> {
     return new ParameterException(spec.commandLine(), message);
   }
 
-  private static void stopAndDelete(LocalMesh mesh) {
+  /** Runs the shop until a signal ends this process. */
+  private void runShop(Console console, LocalMesh mesh) throws InterruptedException {
+    MeshClient client = new MeshClient(mesh.urls(), Credentials.NONE, RETRY_TIMEOUT);
+    try (Shop opened = new Shop(new RemoteMesh(client), Duration.ofSeconds(1))) {
+      shop = Optional.of(opened);
+      opened.open();
+      console.report(
+          """
+
+          A pretend shop now runs on the peers. Some of its tasks fail on purpose.
+          Watch it at %s/; Ctrl-C stops the shop and the peers"""
+              .formatted(mesh.urls().get(0)));
+      Thread.currentThread().join();
+    }
+  }
+
+  private void stopAndDelete(LocalMesh mesh) {
+    shop.ifPresent(Shop::close);
     mesh.stop();
     mesh.delete();
   }

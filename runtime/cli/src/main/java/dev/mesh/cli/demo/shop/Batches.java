@@ -1,0 +1,65 @@
+package dev.mesh.cli.demo.shop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.DurableSteps;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Makes the shop's work. A batch is a task group: some orders, a dispatch that waits for all the
+ * orders, and a report that the agent writes after the dispatch.
+ */
+record Batches(RemoteMesh mesh, ShopData data, Duration beat) {
+  static final String KIND = "batch";
+
+  private static final int ORDERS = 8;
+  private static final int BEATS_BETWEEN_ORDERS = 3;
+
+  record Dispatch(List<String> orders) {}
+
+  void register(HandlerRegistry worker) {
+    worker.handle(KIND, task -> completedStage(plan(task).getBytes(UTF_8)));
+    worker.handle("dispatch", Dispatch.class, input -> completedStage(dispatch(input.payload())));
+  }
+
+  private String plan(DurableSteps steps) throws Exception {
+    long number = steps.step("number", Long.class, () -> data.count("batches"));
+    Instant start = steps.step("start", Instant.class, Instant::now);
+    String group = "batch-" + number;
+    steps.step("submit", () -> submit(number, group, start));
+    return group;
+  }
+
+  /** Submits the same tasks under the same ids at each call, so a repeated step adds no task. */
+  private void submit(long batch, String group, Instant start) {
+    List<Task> tasks = new ArrayList<>();
+    for (int i = 0; i < ORDERS; i++) {
+      Orders.Order order = Orders.Order.numbered((batch - 1) * ORDERS + i + 1);
+      Instant arrival = start.plus(beat.multipliedBy((long) i * BEATS_BETWEEN_ORDERS));
+      tasks.add(Task.of(Orders.KIND, order).id(order.id()).notBefore(arrival));
+    }
+    List<String> orders = tasks.stream().map(Task::id).toList();
+    String dispatch = "dispatch-" + batch;
+    tasks.add(
+        Task.of("dispatch", new Dispatch(orders))
+            .id(dispatch)
+            .afterAny(orders.toArray(String[]::new)));
+    tasks.add(ScriptedAgent.edit("reports/" + group + ".md").id("report-" + batch).after(dispatch));
+    for (Task task : tasks) {
+      mesh.submit(task.group(group).retries(3).deadline(start.plus(Shop.LIFETIME)));
+    }
+  }
+
+  private String dispatch(Dispatch dispatch) {
+    long parcels =
+        dispatch.orders().stream().filter(id -> mesh.task(id).result().isPresent()).count();
+    return "%d parcels for %d orders".formatted(parcels, dispatch.orders().size());
+  }
+}

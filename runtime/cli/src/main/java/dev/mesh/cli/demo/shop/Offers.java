@@ -1,0 +1,99 @@
+package dev.mesh.cli.demo.shop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.json.MeshJson;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The decisions that change prices. An offer needs two of three votes. The agent always approves,
+ * and the margin check approves only a small discount, so the user decides on a large one.
+ */
+record Offers(RemoteMesh mesh, ShopData data) {
+  static final String KIND = "offer";
+
+  private static final String MARGIN_CHECK = "margin-check";
+  private static final int MAX_SAFE_DISCOUNT_PERCENT = 20;
+  private static final List<Integer> DISCOUNTS_PERCENT = List.of(5, 10, 30);
+  private static final List<Article> ARTICLES =
+      List.of(
+          new Article("teapot", 2400),
+          new Article("mug", 900),
+          new Article("kettle", 3900),
+          new Article("green-tea", 600),
+          new Article("strainer", 400));
+
+  private record Article(String name, int listCents) {}
+
+  record Offer(String article, int cents) {}
+
+  /** The part of an approved decision that its handler needs. */
+  record Approval(String id, String body) {}
+
+  static String article(long number) {
+    return articleAt(number).name();
+  }
+
+  private static Article articleAt(long number) {
+    return ARTICLES.get((int) (number % ARTICLES.size()));
+  }
+
+  void register(HandlerRegistry worker) {
+    worker.handle(KIND, task -> completedStage(offer(task).getBytes(UTF_8)));
+    worker.handle(
+        "decision.price",
+        Approval.class,
+        input -> completedStage(apply(input.payload(), input.task())));
+  }
+
+  void putListPrices() {
+    ARTICLES.forEach(article -> data.setPrice(article.name(), article.listCents()));
+  }
+
+  /** Proposes the next offer, and returns the decision's id. */
+  private String offer(TaskContext steps) throws Exception {
+    long number = steps.step("number", Long.class, () -> data.count("offers"));
+    Article article = articleAt(number);
+    int discount = DISCOUNTS_PERCENT.get((int) (number % DISCOUNTS_PERCENT.size()));
+    String id = "offer-" + number;
+    Offer offer = new Offer(article.name(), article.listCents() * (100 - discount) / 100);
+    steps.step("propose", () -> propose(id, offer));
+    steps.step("check-margin", () -> vote(id, discount <= MAX_SAFE_DISCOUNT_PERCENT));
+    return id;
+  }
+
+  private void propose(String id, Offer offer) {
+    ObjectNode proposal = JsonNodeFactory.instance.objectNode();
+    proposal.put("id", id).put("type", "price").put("deadline", "3m");
+    proposal.put("body", new String(MeshJson.write(offer), UTF_8));
+    proposal.putArray("voters").add(MARGIN_CHECK).add(ScriptedAgent.NAME).add("you");
+    mesh.client().post("/v1/decisions", proposal);
+  }
+
+  private void vote(String id, boolean approves) {
+    ObjectNode vote = JsonNodeFactory.instance.objectNode();
+    vote.put("voter", MARGIN_CHECK).put("approve", approves);
+    mesh.client().post("/v1/decisions/%s/votes".formatted(id), vote);
+  }
+
+  private Offer apply(Approval approval, TaskContext steps) throws Exception {
+    Offer offer = MeshJson.read(approval.body().getBytes(UTF_8), Offer.class);
+    steps.step("set-price", () -> data.setPrice(offer.article(), offer.cents()));
+    Instant changed = steps.step("changed-at", Instant.class, Instant::now);
+    Task edit = ScriptedAgent.edit("catalogue/%s.md".formatted(offer.article()));
+    steps.step(
+        "update-catalogue",
+        () ->
+            mesh.submit(
+                edit.id("catalogue-" + approval.id()).deadline(changed.plus(Shop.LIFETIME))));
+    return offer;
+  }
+}

@@ -1,0 +1,82 @@
+package dev.mesh.cli.demo.shop;
+
+import dev.mesh.client.ClientException;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.RemoteSchedule;
+import dev.mesh.client.worker.RemoteWorker;
+import dev.mesh.client.worker.WorkerOptions;
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * A small shop that keeps a mesh busy, so that each view of the live page has something to show.
+ *
+ * <ul>
+ *   <li>{@link Batches}: a schedule, task groups, and tasks that wait for others
+ *   <li>{@link Orders}: durable steps, a signal, children, and a failure with its compensation
+ *   <li>{@link Services}: a lock, and retries
+ *   <li>{@link Offers}: decisions
+ *   <li>{@link ShopData}: the shared memory
+ *   <li>{@link ScriptedAgent}: an agent's claims, reservations and votes
+ * </ul>
+ *
+ * <p>The shop can run for days, even while a kind is paused. Its tasks have deadlines or end with
+ * their parents, its schedules skip a time while the last run is open, and its keys are either
+ * fixed or expire.
+ */
+public final class Shop implements AutoCloseable {
+  /** How long a task may stay open, and how long a reservation lasts. */
+  static final Duration LIFETIME = Duration.ofMinutes(10);
+
+  private final RemoteMesh mesh;
+  private final Duration beat;
+  private final RemoteWorker worker;
+  private final Thread agent;
+
+  /**
+   * Prepares a shop, without opening it.
+   *
+   * @param beat the unit of time for the pretended work; a second is easy to follow
+   */
+  public Shop(RemoteMesh mesh, Duration beat) {
+    this.mesh = mesh;
+    this.beat = beat;
+    this.worker = RemoteWorker.of(mesh, WorkerOptions.DEFAULT.name("shop-worker").concurrency(16));
+    this.agent = new Thread(new ScriptedAgent(mesh.client(), beat), "shop-agent");
+    agent.setDaemon(true);
+  }
+
+  /** Starts the worker, the agent and the schedules. Call it once. */
+  public void open() {
+    ShopData data = new ShopData(mesh);
+    Offers offers = new Offers(mesh, data);
+    offers.putListPrices();
+    offers.register(worker);
+    new Services(mesh, beat).register(worker);
+    new Orders(data).register(worker);
+    new Batches(mesh, data, beat).register(worker);
+    schedule("orders", "every 30s", Batches.KIND);
+    schedule("offers", "every 1m", Offers.KIND);
+    agent.start();
+  }
+
+  private void schedule(String name, String when, String kind) {
+    Task task = Task.of(kind).retries(3);
+    mesh.schedules().put(RemoteSchedule.of(name, when, task).overlap(RemoteSchedule.Overlap.SKIP));
+    try {
+      mesh.schedules().runNow(name);
+    } catch (ClientException e) {
+      if (!e.code().equals(Optional.of("conflict"))) { // the first scheduled time may be now
+        throw e;
+      }
+    }
+  }
+
+  /** Stops the worker and the agent. The schedules stay in the mesh. */
+  @Override
+  public void close() {
+    agent.interrupt();
+    worker.close(Duration.ZERO);
+  }
+}
