@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
@@ -135,6 +136,9 @@ public sealed interface Answer {
           Math.min(idMillis, other.idMillis));
     }
   }
+
+  /** The activity of the kinds of a {@link Call.GetActivity}, in the order of the call. */
+  record Activity(long call, List<KindActivity> kinds) implements Answer {}
 
   /** The ledger has applied all letters of the calling ledger up to this number. */
   record Delivered(long call, long lastLetter) implements Answer {}

@@ -207,6 +207,9 @@ public sealed interface Call {
   /** Asks for the counts of the kinds whose names are greater than {@code after}. */
   record GetCounts(long number, String after) implements Call {}
 
+  /** Asks for the last hour and the workers of some kinds. */
+  record GetActivity(long number, List<String> kinds) implements Call {}
+
   /** Brings letters from another ledger. */
   record Deliver(long number, Letter.Batch letters) implements Call {}
 

@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -52,6 +53,7 @@ public final class TaskCodec {
   private static final int SEAL = 20;
   private static final int LIST_GROUPS = 30;
   private static final int LIST_HELD = 29;
+  private static final int GET_ACTIVITY = 31;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -66,6 +68,7 @@ public final class TaskCodec {
   private static final int HISTORY = 11;
   private static final int SEALED = 12;
   private static final int GROUPS = 30;
+  private static final int ACTIVITY = 31;
 
   private TaskCodec() {}
 
@@ -86,6 +89,8 @@ public final class TaskCodec {
       QueryCodec.write(it.filter(), out.u8(LIST).i64(it.number()));
     } else if (call instanceof Call.GetCounts it) {
       out.u8(GET_COUNTS).i64(it.number()).text(it.after());
+    } else if (call instanceof Call.GetActivity it) {
+      out.u8(GET_ACTIVITY).i64(it.number()).texts(it.kinds());
     } else if (call instanceof Call.Deliver it) {
       it.letters().writeTo(out.u8(DELIVER).i64(it.number()));
     } else if (call instanceof Call.ListReady it) {
@@ -139,6 +144,7 @@ public final class TaskCodec {
       case LIST -> new Call.ListTasks(number, QueryCodec.readFilter(in));
       case LIST_READY -> QueryCodec.readListReady(number, in);
       case GET_COUNTS -> new Call.GetCounts(number, in.text());
+      case GET_ACTIVITY -> new Call.GetActivity(number, in.texts());
       case DELIVER -> new Call.Deliver(number, Letter.Batch.readFrom(in));
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
       case SEAL -> new Call.Seal(number);
@@ -191,6 +197,8 @@ public final class TaskCodec {
           .list(it.held(), TaskCodec::write);
     } else if (answer instanceof Answer.Counted it) {
       QueryCodec.write(it, out.u8(COUNTED).i64(it.call()));
+    } else if (answer instanceof Answer.Activity it) {
+      out.u8(ACTIVITY).i64(it.call()).list(it.kinds(), KindActivity::writeTo);
     } else if (answer instanceof Answer.Delivered it) {
       out.u8(DELIVERED).i64(it.call()).i64(it.lastLetter());
     } else if (answer instanceof Answer.History it) {
@@ -231,6 +239,7 @@ public final class TaskCodec {
       case READY ->
           new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
       case COUNTED -> QueryCodec.readCounted(call, in);
+      case ACTIVITY -> new Answer.Activity(call, in.list(KindActivity::readFrom));
       case DELIVERED -> new Answer.Delivered(call, in.i64());
       case SEALED -> new Answer.Sealed(call);
       case PAUSED -> new Answer.Paused(call, in.texts());

@@ -100,6 +100,7 @@ final class Routes {
     peer.ok("GET /v1/tasks?kind=echo&since=1h&until=2100-01-01T00:00:00Z&newestFirst=true&limit=1");
     both("GET /v1/tasks/{id=t1}");
     both("GET /v1/counts");
+    peer.ok("GET /v1/activity?prefix=traced");
     both("GET /v1/tasks?ids=t1,unknown&wait=1s");
     both("GET /v1/tasks/{id=t1}/handler");
   }

@@ -53,6 +53,10 @@ final class CallHandler {
     claims.assign(desk.now());
   }
 
+  Claims claims() {
+    return claims;
+  }
+
   Set<String> takeUnusedSessions(Set<String> inUse) {
     return claims.takeUnusedSessions(inUse);
   }

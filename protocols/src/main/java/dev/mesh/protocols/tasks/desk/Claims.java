@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.Answer.Preview;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.activity.RecentClaims;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
@@ -60,6 +61,11 @@ final class Claims {
 
   /** The claims without an answer, oldest first. */
   private final List<Waiting> waiting = new ArrayList<>();
+
+  private final RecentClaims recent = new RecentClaims();
+
+  /** The time of the latest {@link #assign(long)}. */
+  private long assignedAt;
 
   /**
    * @param answers sends an answer to a caller
@@ -172,6 +178,7 @@ final class Claims {
    * claim that only watches, if a task is left for it, and answers the claims whose wait is over.
    */
   void assign(long now) {
+    assignedAt = now;
     if (!waiting.isEmpty()) {
       waiting.removeIf(it -> it.claim().wanted().max() > 0 && assign(it));
       Optional<Waiting> woken =
@@ -224,7 +231,18 @@ final class Claims {
   }
 
   private void answer(Waiting it, List<AwardedTask> tasks) {
-    answers.accept(it.caller(), new Answer.Claimed(it.claim().number(), tasks));
+    Claim claim = it.claim();
+    if (claim.wanted().task().isEmpty()) {
+      recent.add(claim.worker().peer().value(), claim.wanted().kinds(), assignedAt);
+    }
+    answers.accept(it.caller(), new Answer.Claimed(claim.number(), tasks));
+  }
+
+  /** Visits the programs that wait for tasks or have recently asked, each with the wanted kinds. */
+  void forEachProgram(long now, BiConsumer<String, Set<String>> visitor) {
+    recent.forEach(now, visitor);
+    waiting.forEach(
+        it -> visitor.accept(it.claim().worker().peer().value(), it.claim().wanted().kinds()));
   }
 
   /**

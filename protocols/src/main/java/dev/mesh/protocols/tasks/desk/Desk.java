@@ -316,6 +316,8 @@ public final class Desk {
     clock.advance(time);
     if (call instanceof Call.GetCounts it) {
       replies.answer(caller, kinds.answer(it, clock.stamp()));
+    } else if (call instanceof Call.GetActivity it) {
+      replies.answer(caller, kinds.answer(it, workers.present(), calls.claims(), clock.stamp()));
     } else if (call instanceof Call.Deliver it) {
       post.receive(it, answer -> replies.answer(caller, answer));
     } else {

@@ -3,18 +3,25 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.activity.KindWorker;
 import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 
-/** Answers {@link Call.GetCounts}, from the kept counts and the heads of the lines. */
+/** Answers {@link Call.GetCounts} and {@link Call.GetActivity}, without reading waiting tasks. */
 final class KindReport {
   /** The most kinds in one answer. */
   private static final int MAX_KINDS = 1_000;
@@ -54,5 +61,33 @@ final class KindReport {
             .toList();
     return new Answer.Counted(
         call.number(), kinds, names.size() > MAX_KINDS, forgetting.retention());
+  }
+
+  Answer.Activity answer(
+      Call.GetActivity call, List<WorkerAccount> peers, Claims claims, Stamp now) {
+    Map<String, List<KindWorker>> workers = new HashMap<>();
+    call.kinds().forEach(kind -> workers.put(kind, new ArrayList<>()));
+    BiConsumer<KindWorker, Set<String>> add =
+        (worker, kinds) ->
+            kinds.stream().filter(workers::containsKey).forEach(it -> workers.get(it).add(worker));
+    peers.stream()
+        .filter(peer -> !peer.isDraining())
+        .forEach(peer -> add.accept(new KindWorker(peer.peer().value(), false, 0), peer.kinds()));
+    claims.forEachProgram(
+        now.steady(), (name, kinds) -> add.accept(new KindWorker(name, true, 0), kinds));
+    for (TaskRecord task : state.heldTasks()) {
+      WorkerId holder = task.award().orElseThrow().worker();
+      add.accept(
+          new KindWorker(holder.peer().value(), holder.isOutside(), 1),
+          Set.of(task.content().readKind()));
+    }
+    return new Answer.Activity(
+        call.number(),
+        call.kinds().stream().map(it -> activity(it, workers.get(it), now)).toList());
+  }
+
+  private KindActivity activity(String kind, List<KindWorker> workers, Stamp now) {
+    long open = state.kinds().of(kind).open();
+    return state.kinds().lastHour(kind).report(kind, open, KindWorker.merge(workers.stream()), now);
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.tasks.activity.LastHour;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -9,15 +10,18 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The {@link Counts} of each kind of which the ledger keeps a task. */
+/** The {@link Counts} and the {@link LastHour} of each kind of which the ledger keeps a task. */
 public final class KindTable {
   private final NavigableMap<String, Counts.Tally> kinds = new TreeMap<>();
+  private final Map<String, LastHour> hours = new HashMap<>();
   private final Counts.Tally total = new Counts.Tally();
   private final Set<String> changed = new HashSet<>();
 
@@ -28,8 +32,13 @@ public final class KindTable {
     rows.forEach(
         table,
         (key, value) -> {
-          Counts counts = Counts.readFrom(new BinaryReader(value));
-          Counts.Tally tally = tallyOf(key.endingAfter(table, 0));
+          String kind = key.endingAfter(table, 0);
+          BinaryReader in = new BinaryReader(value);
+          Counts counts = Counts.readFrom(in);
+          Counts.Tally tally = tallyOf(kind);
+          if (in.hasMore()) {
+            hourOf(kind).load(in);
+          }
           for (Counter counter : Counter.values()) {
             add(tally, counter, counts.get(counter));
           }
@@ -44,6 +53,16 @@ public final class KindTable {
   public long get(String kind, Counter counter) {
     Counts.Tally tally = kinds.get(kind);
     return tally == null ? 0 : tally.get(counter);
+  }
+
+  /** Returns the latest minutes of a kind, for reading only. */
+  public LastHour lastHour(String kind) {
+    return hours.containsKey(kind) ? hours.get(kind) : new LastHour();
+  }
+
+  /** Returns the latest minutes of a kind whose counts have changed in this entry. */
+  LastHour hourOf(String kind) {
+    return hours.computeIfAbsent(kind, any -> new LastHour());
   }
 
   /** Returns the sum over all kinds, for a counter of kept tasks. */
@@ -100,6 +119,7 @@ public final class KindTable {
   private void dropIfEmpty(String kind, Counts.Tally tally) {
     if (tally.keepsNoTask()) {
       kinds.remove(kind);
+      hours.remove(kind);
     }
   }
 
@@ -109,6 +129,9 @@ public final class KindTable {
       if (kinds.containsKey(kind)) {
         BinaryWriter out = new BinaryWriter(128);
         of(kind).writeTo(out);
+        if (hours.containsKey(kind)) {
+          hours.get(kind).writeTo(out);
+        }
         rows.put(key, out.done());
       } else {
         rows.delete(key);

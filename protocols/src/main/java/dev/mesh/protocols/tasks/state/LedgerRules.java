@@ -167,6 +167,9 @@ final class LedgerRules implements Changes {
     state.ended.add(record, task.kind(), entry.steady());
     state.dependencies.ended(task, end);
     countEnd(task, how, token != 0);
+    if (entry.isStamped) {
+      state.kinds.hourOf(task.kind()).ended(end, entry.steady());
+    }
     return Verdict.DONE;
   }
 
@@ -302,6 +305,7 @@ final class LedgerRules implements Changes {
         task,
         failed.isPresent() ? -1 : 0,
         it -> it.plusOpen(1).plusEnded(Status.FAILED, it.equals(TaskGroup.EMPTY) ? 0 : -1));
+    state.countOpened(task);
     state.workflows.reopened(task);
     return Verdict.DONE;
   }

@@ -131,12 +131,20 @@ public final class LedgerState {
     dependencies.opened(task.id());
     add(dependencies.await(task, task.spec().after().tasks()));
     groups.update(task, 0, group -> group.plusOpen(1));
+    countOpened(task);
   }
 
   void add(TaskRow given) {
     TaskRow task = markedIfOld(given);
     tasks.add(completed(Optional.empty(), task));
     kinds.add(task.kind(), task.record());
+  }
+
+  /** Records in the last hour of its kind that a task is new, or is open again. */
+  void countOpened(TaskRow task) {
+    if (entry.isStamped) {
+      kinds.hourOf(task.kind()).opened(entry.steady());
+    }
   }
 
   void replace(TaskRow before, TaskRow given) {

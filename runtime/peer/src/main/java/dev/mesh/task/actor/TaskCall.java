@@ -35,6 +35,7 @@ final class TaskCall extends OpenCalls.Call<Answer> {
             || call instanceof Call.ListHeld
             || call instanceof Call.GetPaused
             || call instanceof Call.GetCounts
+            || call instanceof Call.GetActivity
             || call instanceof Call.ListTasks);
     this.givenUp = givenUp;
   }

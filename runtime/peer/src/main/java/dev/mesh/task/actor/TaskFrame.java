@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.LedgerCalls;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.WorkerReport;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,6 +131,8 @@ sealed interface TaskFrame {
       return groups.groups().size() * ITEM_BYTES;
     } else if (answer instanceof Answer.History history) {
       return history.steps().stream().mapToInt(Steps::bytesOf).sum();
+    } else if (answer instanceof Answer.Activity activity) {
+      return bytes(activity.kinds(), KindActivity::bytes);
     } else if (answer instanceof Answer.Counted counted) {
       return counted.kinds().size() * 2 * ITEM_BYTES;
     }

@@ -2,6 +2,7 @@ package dev.mesh.task.calls;
 
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
@@ -9,11 +10,13 @@ import dev.mesh.task.TaskCounts;
 import dev.mesh.task.actor.LedgerClient;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Adds up the counts that the leaders of all ledgers keep. */
+/** Adds up the counts and the activity that the leaders of all ledgers report. */
 final class KindCounts {
   private final LedgerClient ledgers;
   private final DeskSettings settings;
@@ -25,6 +28,19 @@ final class KindCounts {
 
   CompletionStage<TaskCounts> get() {
     return addAfter("", new ArrayList<>());
+  }
+
+  CompletionStage<List<KindActivity>> activity(List<String> kinds) {
+    return ledgers
+        .callAll(number -> new Call.GetActivity(number, kinds))
+        .thenApply(
+            all -> {
+              Map<String, KindActivity> sums = new LinkedHashMap<>();
+              all.stream()
+                  .flatMap(part -> ((Answer.Activity) part).kinds().stream())
+                  .forEach(it -> sums.merge(it.kind(), it, KindActivity::plus));
+              return List.copyOf(sums.values());
+            });
   }
 
   /** Adds the kinds after a name to {@code found}. Very many kinds take several answers. */

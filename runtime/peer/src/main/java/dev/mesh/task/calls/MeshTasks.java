@@ -7,6 +7,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -41,7 +42,7 @@ import java.util.function.Function;
  * ledger of its id. {@link TaskReads}, {@link KindCounts}, {@link GroupCalls}, {@link PausedKinds}
  * and {@link MeshClaims} have the calls that concern all ledgers.
  */
-public final class MeshTasks implements Tasks {
+public final class MeshTasks implements ActivityReads, Tasks {
   /** The most tasks that {@link #enqueueAll} submits at once. */
   private static final int CHUNK = 1_000;
 
@@ -235,6 +236,11 @@ public final class MeshTasks implements Tasks {
   @Override
   public CompletionStage<TaskCounts> counts() {
     return counts.get();
+  }
+
+  @Override
+  public CompletionStage<List<KindActivity>> activity(List<String> kinds) {
+    return counts.activity(kinds);
   }
 
   // ---- changing

@@ -37,7 +37,7 @@ public final class CountsJson {
     return json;
   }
 
-  private static void write(Kind kind, ObjectNode json) {
+  static void write(Kind kind, ObjectNode json) {
     TaskCounts.States states = kind.states();
     json.put("queued", states.queued())
         .put("running", states.running())
