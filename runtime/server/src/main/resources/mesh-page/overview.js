@@ -1,29 +1,39 @@
-// The overview.
+// The overview: what needs attention, whether the work gets done, and the peers.
 
 import { badge, el, figure, number, toneOf } from './dom.js';
+import { kinds } from './kinds.js';
 import { graph } from './peers.js';
 
-export const overview = ({ live }) => [
-  el('h1', 'Overview'),
-  live('/v1/health', health => health.status !== 'ok' &&
-    el('div.card', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
-  live('/v1/status', verdict),
-  live('/v1/metrics', ({ load, store }) => el('div.grid',
-    figure('Peers up', load?.peers),
-    figure('Tasks running', load?.slots && `${load.running} of ${load.slots}`),
-    figure('One fsync', `${number(store.syncMs)} ms`))),
-  live('/v1/peers', graph),
-];
+export function overview({ query, live }) {
+  const prefix = query.get('prefix') ?? '';
+  return [
+    el('h1', 'Overview'),
+    live('/v1/health', health => health.status !== 'ok' &&
+      el('div.card', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
+    live('/v1/status', verdict),
+    live(prefix ? `/v1/activity?${new URLSearchParams({ prefix })}` : '/v1/activity', activity => kinds(activity, prefix)),
+    el('h2', 'Peers'),
+    live('/v1/metrics', ({ load, store }) => el('div.grid',
+      figure('Peers up', load?.peers),
+      figure('Slots in use', load?.slots && `${load.running} of ${load.slots}`),
+      figure('One fsync', `${number(store.syncMs)} ms`))),
+    live('/v1/peers', graph),
+  ];
+}
 
-function verdict(status) {
-  const headline = {
+function headline({ verdict: state, alerts = [] }) {
+  if (state === 'healthy' && alerts.length > 0) return badge('The mesh takes writes, but its work needs attention', 'warn');
+  return badge({
     healthy: 'The mesh takes writes',
     degraded: 'The mesh has a majority for writes, but needs attention',
-  }[status.verdict] ?? 'The mesh cannot take writes';
+  }[state] ?? 'The mesh cannot take writes', toneOf(state));
+}
+
+function verdict(status) {
   const finding = tone => it => el('div.card', el('p', badge(it.what, tone)), el('p', 'What to do: ', it.remedy));
   return [
-    el('div.card',
-      el('p.large', badge(headline, toneOf(status.verdict))),
+    el('div.card.verdict',
+      el('p.large', headline(status)),
       el('p', status.safeToStopOne ? 'It is safe to stop one peer.' : `Do not stop a peer: ${status.notSafeBecause}.`)),
     status.problems.map(finding('bad')),
     status.warnings.map(finding('warn')),

@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.MeshOfOne;
 import dev.mesh.backup.Restore;
 import dev.mesh.peer.Peer;
+import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.activity.KindWorker;
+import dev.mesh.protocols.tasks.activity.Minute;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
@@ -116,6 +119,21 @@ class SeveralLedgersTest {
   private static Claim claim(String kind, int max, Duration wait) {
     return new Claim(
         "agent", Set.of(kind), Set.of(), Optional.empty(), max, wait, PATIENCE, Optional.empty());
+  }
+
+  @Test
+  void everyPeerReportsTheActivityOfAllLedgers() throws Exception {
+    enqueue(ids("paint", 2 * LEDGERS), id -> Task.of("paint"));
+    for (int i = 0; i < LEDGERS + 1; i++) {
+      assertEquals(1, await(there.claims().claim(claim("paint", 1, PATIENCE))).size());
+    }
+    for (MeshOfOne peer : PEERS) {
+      ActivityReads reads =
+          (ActivityReads) Peer.get(peer.system()).lifecycle().tasks().orElseThrow();
+      KindActivity paint = await(reads.activity(List.of("paint"))).get(0);
+      assertEquals(2 * LEDGERS, paint.hour().stream().mapToLong(Minute::growth).sum());
+      assertEquals(List.of(new KindWorker("agent", true, LEDGERS + 1)), paint.workers());
+    }
   }
 
   @Test
