@@ -17,10 +17,10 @@ async function request(path, options) {
   return response;
 }
 
-/** Calls a route. After a write, the event `meshwrite` tells the page to read its data again. */
+/** Calls a route with JSON or a Blob. After a write, the event `meshwrite` tells the page to read its data again. */
 export async function call(method, path, body) {
   const signal = AbortSignal.timeout(ANSWER_MILLIS);
-  const response = await request(path, { method, body: JSON.stringify(body), signal });
+  const response = await request(path, { method, body: body instanceof Blob ? body : JSON.stringify(body), signal });
   if (method !== 'GET') dispatchEvent(new Event('meshwrite'));
   return response.status === 204 ? undefined : response.json();
 }

@@ -23,10 +23,16 @@ function history({ peer, step, metrics: all }) {
   return [
     el('p.quiet', `Measured by ${peer} within the last 24 hours. Each point stands for ${minutes} min.`),
     [...new Set(all.map(areaOf))].map(area => [
-      el('h2', area),
+      el('h2', words(area)),
       el('div.grid.charts', all.filter(it => areaOf(it) === area).map(it => chart(it, minutes))),
     ]),
   ];
+}
+
+/** Turns a name like `clockOffsetMs` into "Clock offset (ms)". */
+function words(name) {
+  const text = name.replace(/Ms$/, ' (ms)').replace(/Percent$/, ' (%)').replace(/[A-Z]/g, it => ` ${it.toLowerCase()}`);
+  return text[0].toUpperCase() + text.slice(1);
 }
 
 /** Draws a metric from zero to its maximum. The line has a gap where the peer measured nothing. */
@@ -39,7 +45,7 @@ function chart({ name, help, counter, points }, stepMinutes) {
     return times[i] - times[i - 1] <= stepMinutes * 60_000 ? `L${x},${y}` : `M${x},${y}h0`;
   });
   return el('div.card',
-    el('p', name.split('.')[1], counter && el('span.quiet', ` per ${stepMinutes} min`)),
+    el('p', { title: name }, words(name.split('.')[1]), counter && el('span.quiet', ` per ${stepMinutes} min`)),
     el('p', el('span.large', number(points.at(-1)[1])), el('span.quiet.small', ` highest ${number(max)}`)),
     el('svg.chart', { viewBox: `-3 -3 ${WIDTH + 6} ${HEIGHT + 6}`, 'aria-hidden': 'true' }, el('path', { d: line.join('') })),
     el('div.row.spread.quiet.small', time(points[0][0]), time(points.at(-1)[0])),
