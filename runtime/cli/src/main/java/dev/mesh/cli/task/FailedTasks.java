@@ -6,6 +6,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
+import dev.mesh.protocols.tasks.RetryOrder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package dev.mesh.cli.task;
+package dev.mesh.protocols.tasks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

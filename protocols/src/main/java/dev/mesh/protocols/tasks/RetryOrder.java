@@ -1,12 +1,9 @@
-package dev.mesh.cli.task;
+package dev.mesh.protocols.tasks;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,7 +12,7 @@ import java.util.regex.Pattern;
  * Orders failed tasks for a retry. A task fails again at once while a task that it needs is still
  * failed. So predecessors come before their successors, and children before their parents.
  */
-final class RetryOrder {
+public final class RetryOrder {
   /** The id of a task that a handler has started: the parent's id and a number. */
   private static final Pattern CHILD = Pattern.compile("(.+):[0-9]+");
 
@@ -29,7 +26,12 @@ final class RetryOrder {
    *
    * @param predecessors the predecessors of each task to retry; other tasks are ignored
    */
-  static List<String> of(Map<String, List<String>> predecessors) {
+  public static List<String> of(Map<String, List<String>> predecessors) {
+    return inRounds(predecessors).stream().flatMap(List::stream).toList();
+  }
+
+  /** Returns the same order in rounds. The tasks of one round can be retried at the same time. */
+  public static List<List<String>> inRounds(Map<String, List<String>> predecessors) {
     RetryOrder order = new RetryOrder();
     predecessors.forEach(
         (id, earlier) -> {
@@ -49,20 +51,28 @@ final class RetryOrder {
     needs.merge(second, 1, Integer::sum);
   }
 
-  private List<String> sort(Set<String> ids) {
-    Set<String> sorted = new LinkedHashSet<>();
-    Queue<String> free =
-        new ArrayDeque<>(ids.stream().filter(id -> !needs.containsKey(id)).toList());
+  private List<List<String>> sort(Set<String> ids) {
+    List<List<String>> rounds = new ArrayList<>();
+    List<String> free = ids.stream().filter(id -> !needs.containsKey(id)).toList();
     while (!free.isEmpty()) {
-      String id = free.remove();
-      sorted.add(id);
+      rounds.add(free);
+      free = release(free);
+    }
+    // An id that was used again can close a cycle.
+    ids.stream().filter(id -> needs.getOrDefault(id, 0) > 0).map(List::of).forEach(rounds::add);
+    return rounds;
+  }
+
+  /** Returns the tasks that have needed nothing more than those of {@code round}. */
+  private List<String> release(List<String> round) {
+    List<String> free = new ArrayList<>();
+    for (String id : round) {
       for (String later : neededBy.getOrDefault(id, List.of())) {
         if (needs.merge(later, -1, Integer::sum) == 0) {
           free.add(later);
         }
       }
     }
-    sorted.addAll(ids); // an id that was used again can close a cycle
-    return List.copyOf(sorted);
+    return free;
   }
 }
