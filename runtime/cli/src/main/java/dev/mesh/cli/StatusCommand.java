@@ -3,6 +3,7 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.AlertText;
 import dev.mesh.cli.client.BacklogText;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
@@ -157,6 +158,7 @@ final class StatusCommand implements Callable<Integer> {
     }
     print("problems", status.path("problems"), console);
     print("warnings", status.path("warnings"), console);
+    AlertText.lines(status, mesh::withAddress).forEach(console::print);
     if (status.has("safeToStopOne")) {
       console.print("");
       console.print(
@@ -171,9 +173,12 @@ final class StatusCommand implements Callable<Integer> {
     String verdict = status.path("verdict").asText(status.path("status").asText());
     boolean isNearlyFull =
         status.at("/tasks/all/usedShare").asDouble() >= TaskCounts.Kind.NEARLY_FULL;
-    return verdict.equals("healthy") && isNearlyFull
-        ? "healthy, but the backlog is nearly full"
-        : verdict;
+    if (!verdict.equals("healthy")) {
+      return verdict;
+    } else if (isNearlyFull) {
+      return "healthy, but the backlog is nearly full";
+    }
+    return AlertText.count(status) > 0 ? "healthy, but the work needs attention" : verdict;
   }
 
   private void print(String title, JsonNode findings, Console console) {

@@ -45,6 +45,7 @@ final class Routes {
     workOnTasks();
     reportWithClaims();
     new WorkflowRoutes(peer).use();
+    FailureRoutes.use(peer, samples);
     changeTasks();
     schedules();
     memory();

@@ -44,6 +44,7 @@ final class MeshRoutes implements AutoCloseable {
                 new LockRoutes(mesh, settings).routes(),
                 new StatusRoutes(mesh).routes(),
                 new TaskGroupRoutes(mesh, settings).routes(),
+                new FailureRoutes(mesh).routes(),
                 new KindRoutes(mesh).routes(),
                 new ScheduleRoutes(mesh).routes(),
                 new DecisionRoutes(mesh, settings).routes(),

@@ -1,6 +1,7 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.alerts.Alerts;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
@@ -63,7 +64,9 @@ final class MetricRoutes implements AutoCloseable {
             "/v1/metrics", Route.atOnce(call -> JsonResponses.ok(Metric.json(mesh.metrics())))),
         reportAs("/v1/history", Report::history),
         reportAs("/v1/report", report -> report.json(true)),
-        Route.get("/metrics", call -> mesh.countsIfQuick().thenApplyAsync(this::scrape, threads)));
+        Route.get(
+            "/metrics",
+            call -> mesh.countsIfQuick().thenCombineAsync(mesh.alerts(), this::scrape, threads)));
   }
 
   private Route reportAs(String path, Function<Report, JsonNode> form) {
@@ -84,8 +87,8 @@ final class MetricRoutes implements AutoCloseable {
     return mesh.report(timeframe);
   }
 
-  private Response scrape(Optional<TaskCounts> counts) {
-    return Response.of(200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics(), counts)));
+  private Response scrape(Optional<TaskCounts> counts, Alerts alerts) {
+    return Response.of(200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics(), counts, alerts)));
   }
 
   private synchronized Prometheus prometheus() {

@@ -6,6 +6,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.json.AlertJson;
 import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.json.DiagnosisJson;
 import dev.mesh.http.route.Route;
@@ -58,6 +59,12 @@ final class StatusRoutes {
             mesh.countsIfQuick(),
             (json, counts) -> {
               counts.ifPresent(it -> json.set("tasks", CountsJson.brief(it)));
+              return json;
+            })
+        .thenCombine(
+            mesh.alerts(),
+            (json, alerts) -> {
+              AlertJson.addTo(json, alerts);
               return JsonResponses.ok(json);
             });
   }

@@ -1,5 +1,6 @@
 package dev.mesh.metrics;
 
+import dev.mesh.alerts.Alerts;
 import dev.mesh.task.TaskCounts;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -23,8 +24,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Exports the {@link Metric}s, the counts of tasks, the durations of HTTP requests and the JVM's
- * metrics to Prometheus, using Micrometer. Thread-safe.
+ * Exports the {@link Metric}s, the counts of tasks, the alerts, the durations of HTTP requests and
+ * the JVM's metrics to Prometheus, using Micrometer. Thread-safe.
  */
 public final class Prometheus implements AutoCloseable {
   private static final Duration[] BUCKETS =
@@ -37,6 +38,7 @@ public final class Prometheus implements AutoCloseable {
   private final JvmGcMetrics collections = new JvmGcMetrics();
   private final Map<Metric, Meter> meters = new EnumMap<>(Metric.class);
   private final TaskMeters tasks = new TaskMeters(registry);
+  private final AlertMeters alerts = new AlertMeters(registry);
   private Map<Metric, Double> values = Map.of();
 
   public Prometheus() {
@@ -67,8 +69,10 @@ public final class Prometheus implements AutoCloseable {
    * Returns the metrics in Prometheus's text format. Omits any {@link Metric} that is not in {@code
    * latest}.
    */
-  public synchronized String scrape(Map<Metric, Double> latest, Optional<TaskCounts> counts) {
+  public synchronized String scrape(
+      Map<Metric, Double> latest, Optional<TaskCounts> counts, Alerts raised) {
     tasks.update(counts);
+    alerts.update(raised);
     values = latest;
     for (Metric metric : Metric.values()) {
       if (latest.containsKey(metric)) {

@@ -1,6 +1,8 @@
 package dev.mesh.server;
 
 import dev.mesh.Mesh;
+import dev.mesh.alerts.Alerts;
+import dev.mesh.alerts.FailureReport;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -62,6 +64,7 @@ final class NodeApi implements MeshApi {
       new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
   private final CachedRead<Optional<TaskCounts>> counts =
       new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
+  private final NodeAlerts alerts = new NodeAlerts(this);
 
   NodeApi(PeerServer node) {
     this.node = node;
@@ -243,6 +246,19 @@ final class NodeApi implements MeshApi {
   @Override
   public CompletionStage<Optional<TaskCounts>> countsIfQuick() {
     return counts.get(tasks().isPresent(), MeshApi.super::countsIfQuick);
+  }
+
+  @Override
+  public CompletionStage<Alerts> alerts() {
+    return tasks()
+        .flatMap(
+            it -> node.mesh().map(mesh -> alerts.alerts(it, ScheduleClient.get(mesh.system()))))
+        .orElseGet(MeshApi.super::alerts);
+  }
+
+  @Override
+  public Optional<CompletionStage<FailureReport>> failures() {
+    return tasks().map(alerts::failures);
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.alerts.Alerts;
 import dev.mesh.http.FakeTasks;
 import dev.mesh.task.TaskCounts;
 import java.time.Duration;
@@ -31,7 +32,8 @@ class TaskMetersTest {
     try (Prometheus prometheus = new Prometheus()) {
       List<String> lines =
           prometheus
-              .scrape(Map.of(), Optional.of(new TaskCounts(kinds, FakeTasks.RETENTION)))
+              .scrape(
+                  Map.of(), Optional.of(new TaskCounts(kinds, FakeTasks.RETENTION)), Alerts.NONE)
               .lines()
               .toList();
       assertEquals(101, lines.stream().filter(it -> it.contains("state=\"queued\"")).count());
@@ -39,7 +41,8 @@ class TaskMetersTest {
       assertTrue(
           lines.contains("mesh_kind_attempts_failed_total{kind=\"k4\",worker=\"outside\"} 7.0"));
 
-      assertFalse(prometheus.scrape(Map.of(), Optional.empty()).contains("mesh_kind_"));
+      assertFalse(
+          prometheus.scrape(Map.of(), Optional.empty(), Alerts.NONE).contains("mesh_kind_"));
     }
   }
 }

@@ -1,5 +1,8 @@
 package dev.mesh.http.api;
 
+import dev.mesh.alerts.Alert;
+import dev.mesh.alerts.Alerts;
+import dev.mesh.alerts.FailureReport;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
@@ -80,6 +83,16 @@ public interface MeshApi {
         .exceptionally(failure -> Optional.empty())
         .toCompletableFuture()
         .completeOnTimeout(Optional.empty(), 2, TimeUnit.SECONDS);
+  }
+
+  /** Returns the signs that work does not get done. The stage neither hangs nor fails. */
+  default CompletionStage<Alerts> alerts() {
+    return CompletableFuture.completedStage(Alerts.unknown(Alert.Type.values()));
+  }
+
+  /** Groups the newest failed tasks by their errors; empty while the peer starts. */
+  default Optional<CompletionStage<FailureReport>> failures() {
+    return Optional.empty();
   }
 
   /** Returns false once the peer has begun to stop, although it still answers requests. */

@@ -4,10 +4,12 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.schedule.rules.Changes;
 import dev.mesh.task.schedule.rules.Entry;
 import dev.mesh.task.schedule.rules.Event;
+import dev.mesh.task.schedule.rules.LateSchedule;
 import dev.mesh.task.schedule.rules.ScheduleTable;
 import dev.mesh.task.schedule.rules.SteadyClock.Reading;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Translates a {@link Call} into the events that it causes, and its {@link Reply}. */
@@ -45,12 +47,23 @@ final class Answers {
           Changes.runNow(table, it.name(), it.run()), () -> found(table, it.name(), now));
     } else if (call instanceof Call.Read it) {
       return new Answer(List.of(), () -> found(table, it.name(), now));
+    } else if (call instanceof Call.ReadLate it) {
+      return new Answer(List.of(), () -> late(table, it.limit(), now));
     }
     return new Answer(List.of(), () -> page(table, (Call.ReadPage) call, now));
   }
 
   private static Reply found(ScheduleTable table, String name, long now) {
     return new Reply.Found(table.find(name).map(entry -> Overview.of(entry, now)));
+  }
+
+  private static Reply late(ScheduleTable table, int limit, long now) {
+    List<LateSchedule> all =
+        table.after("").stream()
+            .map(it -> LateSchedule.of(it, now))
+            .flatMap(Optional::stream)
+            .toList();
+    return new Reply.Late(List.copyOf(all.subList(0, Math.min(limit, all.size()))), all.size());
   }
 
   private static Reply page(ScheduleTable table, Call.ReadPage call, long now) {

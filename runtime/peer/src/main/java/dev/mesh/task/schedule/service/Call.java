@@ -10,7 +10,7 @@ sealed interface Call extends ScheduleShard.Command, WireMessage {
   ActorRef<Reply> replyTo();
 
   default boolean isRead() {
-    return this instanceof Read || this instanceof ReadPage;
+    return this instanceof Read || this instanceof ReadPage || this instanceof ReadLate;
   }
 
   record Put(String name, Definition definition, ActorRef<Reply> replyTo) implements Call {}
@@ -24,4 +24,6 @@ sealed interface Call extends ScheduleShard.Command, WireMessage {
   record Read(String name, ActorRef<Reply> replyTo) implements Call {}
 
   record ReadPage(String after, int limit, ActorRef<Reply> replyTo) implements Call {}
+
+  record ReadLate(int limit, ActorRef<Reply> replyTo) implements Call {}
 }

@@ -2,6 +2,7 @@ package dev.mesh.task.schedule.service;
 
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.schedule.rules.LateSchedule;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,24 @@ public sealed interface Reply extends WireMessage {
               .toList();
       return new Page(
           known.subList(0, Math.min(limit, known.size())), end.isPresent() || known.size() > limit);
+    }
+  }
+
+  /**
+   * The first of the late schedules, in the order of their names.
+   *
+   * @param count the number of all late schedules
+   */
+  record Late(List<LateSchedule> first, int count) implements Reply {
+
+    static Late merge(List<Late> shards, int limit) {
+      return new Late(
+          shards.stream()
+              .flatMap(shard -> shard.first().stream())
+              .sorted(Comparator.comparing(LateSchedule::name))
+              .limit(limit)
+              .toList(),
+          shards.stream().mapToInt(Late::count).sum());
     }
   }
 

@@ -126,6 +126,16 @@ public final class ScheduleClient implements Extension {
         .thenApply(pages -> Reply.Page.merge(pages, limit));
   }
 
+  /** Returns the first {@code limit} schedules that are late. Each shard searches its own. */
+  public CompletionStage<Reply.Late> late(int limit) {
+    return Stages.each(
+            IntStream.range(0, SHARDS).boxed().toList(),
+            shard ->
+                call(shard, Access.READ, to -> new Call.ReadLate(limit, to))
+                    .thenApply(it -> (Reply.Late) it.reply()))
+        .thenApply(shards -> Reply.Late.merge(shards, limit));
+  }
+
   /** Begins a run, and returns the id of its task once the ledger has the task. */
   public CompletionStage<String> runNow(String name) {
     Run run = Run.pending(now().toEpochMilli(), Run.MANUAL);

@@ -1,0 +1,70 @@
+# Alert rules for Prometheus. Name this file under `rule_files`, and scrape /metrics of every peer.
+# Each mesh needs a `job` of its own. The manual's page on monitoring explains the metrics.
+groups:
+  - name: mesh-work
+    rules:
+      - alert: MeshKindUnhandled
+        expr: max by (job, subject) (mesh_alert{type="unhandled"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Nobody handles the waiting tasks of kind {{ $labels.subject }}."
+          description: "Start a peer or a worker with a handler for the kind, or cancel the tasks."
+      - alert: MeshBacklog
+        expr: max by (job, subject) (mesh_alert{type="backlog"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backlog of kind {{ $labels.subject }} grows or stands still."
+          description: "Add workers. `mesh status` has the command that says why the tasks wait."
+      - alert: MeshScheduleLate
+        expr: max by (job, subject) (mesh_alert{type="late-schedule"})
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The schedule {{ $labels.subject }} is late."
+          description: "`mesh status` says why, and what to do."
+      - alert: MeshTasksFailed
+        expr: max by (job, subject) (mesh_alert{type="failures"})
+        labels: { severity: warning }
+        annotations:
+          summary: "Tasks of kind {{ $labels.subject }} have failed in the last 15 minutes."
+          description: "The live page groups them by their errors. Mend the cause, and run them again."
+      - alert: MeshBacklogNearlyFull
+        expr: max by (job, kind) (mesh_kind_disk_share_used_ratio) >= 0.8
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Kind {{ $labels.kind }} uses {{ $value | humanizePercentage }} of its share of the disk."
+          description: "At 100% its new tasks are refused. Add workers, cancel tasks, or free disk space."
+      - alert: MeshWorkUnchecked
+        expr: min by (job) (max by (job, type) (mesh_alert_checked)) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No peer can tell whether the work gets done, so other alerts may be missing."
+          description: "A ledger or a shard of the schedules does not answer. See `mesh status`."
+
+  - name: mesh-peers
+    rules:
+      - alert: MeshPeerUnreachable
+        expr: min by (job) (mesh_connectivity_ratio) < 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A peer reaches only {{ $value | humanizePercentage }} of the registered peers."
+          description: "`mesh status` names the missing peers. Start them again, or let them leave."
+      - alert: MeshClockWrong
+        expr: max by (job) (mesh_clocks_wrong) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of a peer is more than 2 seconds off."
+          description: "`mesh status` names the peer. Check the time service of its machine."
+      - alert: MeshHandlersHang
+        expr: mesh_handler_threads_hung > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Handlers at {{ $labels.instance }} ignore their interrupts."
+          description: "The peer's log has their stacks. A restart of the peer ends them."

@@ -1,0 +1,199 @@
+package dev.mesh.alerts;
+
+import dev.mesh.protocols.ShellWords;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.schedule.rules.LateSchedule;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Decides what deserves an {@link Alert}, and words it. The rules keep no state, so every peer
+ * gives the same answer, also to the first question. {@link LateSchedule} has the rule for
+ * schedules.
+ */
+public final class AlertRules {
+  /** The shortest wait that may raise an alert. It gives a worker the time to start. */
+  private static final Duration GRACE = Duration.ofSeconds(10);
+
+  private static final int STANDSTILL_MINUTES = 1;
+
+  /** A backlog grows if it has grown in two periods in a row. The long ones even out bursts. */
+  private static final List<Integer> PERIODS_MINUTES = List.of(20, 2);
+
+  private static final Duration NEW_FAILURE = Duration.ofMinutes(15);
+  private static final int MAX_ERROR_CHARS = 120;
+
+  private AlertRules() {}
+
+  /** Returns the kinds that {@link #ofKinds} may complain of, those with most waiting first. */
+  public static List<TaskCounts.Kind> suspects(TaskCounts counts) {
+    return counts.kinds().stream()
+        .filter(it -> it.oldestWait().compareTo(GRACE) >= 0)
+        .sorted(Comparator.comparingLong(it -> -it.states().queued()))
+        .toList();
+  }
+
+  /** Finds the {@link #suspects} that nobody handles, that stand still, or whose backlog grows. */
+  public static Alerts ofKinds(List<WaitingKind> kinds) {
+    return Alerts.first(
+            kinds.stream().map(AlertRules::unhandled).flatMap(Optional::stream).toList())
+        .plus(
+            Alerts.first(
+                kinds.stream()
+                    .filter(it -> unhandled(it).isEmpty())
+                    .flatMap(it -> standstill(it).or(() -> growth(it)).stream())
+                    .toList()));
+  }
+
+  private static Optional<Alert> unhandled(WaitingKind kind) {
+    if (kind.hasWorkers() || kind.isPaused() || kind.counts().states().running() > 0) {
+      return Optional.empty();
+    }
+    String name = kind.counts().name();
+    String start =
+        name.equals("exec")
+            ? "start a peer with --allow-exec"
+            : "start a peer or a worker with a handler for it";
+    return Optional.of(
+        new Alert(
+            Alert.Type.UNHANDLED,
+            name,
+            "nobody handles kind '%s': %s".formatted(name, waiting(kind)),
+            "%s, or cancel the tasks; %s lists them".formatted(start, list(name, "queued"))));
+  }
+
+  /** Finds a kind whose workers take nothing, for example because they lack a capability. */
+  private static Optional<Alert> standstill(WaitingKind kind) {
+    if (kind.isPaused()
+        || kind.counts().oldestWait().toMinutes() < STANDSTILL_MINUTES
+        || kind.counts().states().running() > 0
+        || kind.endedWithin(STANDSTILL_MINUTES) > 0) {
+      return Optional.empty();
+    }
+    String name = kind.counts().name();
+    return Optional.of(
+        new Alert(
+            Alert.Type.BACKLOG,
+            name,
+            "kind '%s' stands still: %s, and none runs".formatted(name, waiting(kind)),
+            "add a worker that can take them; %s says why they wait"
+                .formatted(list(name, "queued"))));
+  }
+
+  private static Optional<Alert> growth(WaitingKind kind) {
+    String name = kind.counts().name();
+    String remedy =
+        kind.isPaused()
+            ? "the kind is paused; end the pause: mesh resume " + ShellWords.operand(name)
+            : "add workers or slots, or submit less; %s says why the tasks wait"
+                .formatted(list(name, "queued"));
+    return PERIODS_MINUTES.stream()
+        .filter(period -> 2 * kind.counts().oldestWait().toMinutes() >= period)
+        .filter(period -> kind.openBefore(0) > kind.openBefore(period))
+        .filter(period -> kind.openBefore(period) > kind.openBefore(2 * period))
+        .findFirst()
+        .map(
+            period ->
+                "the backlog of kind '%s' grows: from %d to %d open tasks in %d minutes"
+                    .formatted(name, kind.openBefore(2 * period), kind.openBefore(0), 2 * period))
+        .map(what -> new Alert(Alert.Type.BACKLOG, name, what, remedy));
+  }
+
+  private static String waiting(WaitingKind kind) {
+    long queued = kind.counts().states().queued();
+    return queued == 1 ? "1 task waits" : queued + " tasks wait";
+  }
+
+  private static String list(String kind, String status) {
+    return "'mesh tasks %s --status %s'".formatted(ShellWords.option("--kind", kind), status);
+  }
+
+  /**
+   * Words the late schedules.
+   *
+   * @param count the number of all late schedules, of which {@code first} are the first
+   */
+  public static Alerts ofSchedules(List<LateSchedule> first, int count) {
+    return new Alerts(
+        first.stream().map(AlertRules::late).toList(), count - first.size(), List.of());
+  }
+
+  private static Alert late(LateSchedule schedule) {
+    String name = ShellWords.operand(schedule.name());
+    String run = "its run of " + Instant.ofEpochMilli(schedule.run().time());
+    String task = ShellWords.operand(schedule.lastTask().orElse(""));
+    return switch (schedule.run().outcome()) {
+      case SKIPPED ->
+          late(
+              schedule,
+              "%s and all later ones were skipped, because an earlier task had not ended"
+                  .formatted(run),
+              "see what that task does with 'mesh task %s', or end it: mesh cancel %s"
+                  .formatted(task, task));
+      case MISSED ->
+          late(schedule, run + " was missed", "to make up for it: mesh schedule run " + name);
+      case REFUSED ->
+          late(
+              schedule,
+              "%s was refused: %s".formatted(run, oneLine(schedule.run().error())),
+              "mend the cause, which 'mesh schedule show %s' has in full, and then: mesh schedule run %s"
+                  .formatted(name, name));
+      case PENDING, SUBMITTED ->
+          late(
+              schedule,
+              "the mesh has not accepted the task for " + run,
+              "make room for tasks of its kind, and the run goes on by itself; 'mesh schedule show %s' names the kind"
+                  .formatted(name));
+    };
+  }
+
+  private static Alert late(LateSchedule schedule, String why, String remedy) {
+    String what = "schedule '%s' is late: %s".formatted(schedule.name(), why);
+    return new Alert(Alert.Type.LATE_SCHEDULE, schedule.name(), what, remedy);
+  }
+
+  /** Finds the kinds with tasks that have failed lately, and have not been run again. */
+  public static Alerts ofFailures(FailureSample sample, Instant now) {
+    Instant since = now.minus(NEW_FAILURE);
+    return Alerts.first(
+        sample.tasks().stream()
+            .filter(it -> it.ended().isAfter(since))
+            .collect(Collectors.groupingBy(FailedTask::kind, TreeMap::new, Collectors.toList()))
+            .values()
+            .stream()
+            .sorted(Comparator.comparingInt(it -> -it.size()))
+            .map(recent -> failures(recent, sample))
+            .toList());
+  }
+
+  private static Alert failures(List<FailedTask> recent, FailureSample sample) {
+    String kind = recent.get(0).kind();
+    List<FailureGroup> groups = FailureGroup.allOf(recent);
+    String what =
+        "%s%d %s of kind '%s' failed in the last %d minutes%s: %s"
+            .formatted(
+                sample.hasAllOf(kind) ? "" : "at least ",
+                recent.size(),
+                recent.size() == 1 ? "task" : "tasks",
+                kind,
+                NEW_FAILURE.toMinutes(),
+                groups.size() == 1 ? "" : ", %d of them like this".formatted(groups.get(0).count()),
+                oneLine(groups.get(0).error()));
+    String remedy =
+        "%s lists the errors; mend the cause, and then: mesh retry --all %s"
+            .formatted(list(kind, "failed"), ShellWords.option("--kind", kind));
+    return new Alert(Alert.Type.FAILURES, kind, what, remedy);
+  }
+
+  private static String oneLine(String error) {
+    String line = error.strip().lines().findFirst().orElse("");
+    return line.codePointCount(0, line.length()) <= MAX_ERROR_CHARS
+        ? line
+        : line.substring(0, line.offsetByCodePoints(0, MAX_ERROR_CHARS)) + "...";
+  }
+}

@@ -1,0 +1,26 @@
+package dev.mesh.alerts;
+
+import dev.mesh.task.TaskDetails;
+import java.time.Instant;
+
+/**
+ * A task that has failed for good.
+ *
+ * @param error the beginning of the error, without colours
+ * @param group the id of the task's {@link FailureGroup}
+ */
+public record FailedTask(String id, String kind, Instant ended, String error, String group) {
+
+  public static FailedTask of(TaskDetails task) {
+    return of(
+        task.view().id(),
+        task.view().kind(),
+        task.times().ended().orElse(task.times().submitted()),
+        task.view().error().orElse(""));
+  }
+
+  static FailedTask of(String id, String kind, Instant ended, String error) {
+    return new FailedTask(
+        id, kind, ended, ErrorPattern.withoutColours(error), ErrorPattern.idOf(error, id));
+  }
+}

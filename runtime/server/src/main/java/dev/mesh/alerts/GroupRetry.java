@@ -1,0 +1,128 @@
+package dev.mesh.alerts;
+
+import dev.mesh.protocols.tasks.RetryOrder;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Runs the tasks of a {@link FailureGroup} again, in the {@link RetryOrder}. One call examines at
+ * most {@value #MAX_EXAMINED} failed tasks, oldest first.
+ */
+public final class GroupRetry {
+  static final int MAX_EXAMINED = 10_000;
+
+  /** The most retries that are under way at once. */
+  private static final int LOT = 100;
+
+  /**
+   * The outcome of one call.
+   *
+   * @param refused the number of tasks that the mesh would not run again
+   * @param refusal the reason for the first of them
+   * @param next the cursor for another call; present if not all failed tasks were examined
+   */
+  public record Outcome(
+      int retried, int refused, Optional<String> refusal, Optional<String> next) {}
+
+  private final Tasks tasks;
+  private final String group;
+  private final Map<String, List<String>> predecessors = new LinkedHashMap<>();
+  private int pages;
+  private int retried;
+  private int refused;
+  private Optional<String> refusal = Optional.empty();
+
+  private GroupRetry(Tasks tasks, String group) {
+    this.tasks = tasks;
+    this.group = group;
+  }
+
+  /**
+   * Retries the tasks of a group. The stage fails if the mesh becomes unavailable; some tasks may
+   * run again by then.
+   *
+   * @param until leaves out tasks that were submitted or retried from then on. A task that fails
+   *     again is thus not retried by the next call, too
+   * @param after the cursor of the call before
+   */
+  public static CompletionStage<Outcome> run(
+      Tasks tasks, String group, Instant until, Optional<String> after) {
+    TaskSearch all = TaskSearch.all().status(TaskStatus.FAILED).until(until).limit(Tasks.MAX_LIST);
+    GroupRetry retry = new GroupRetry(tasks, group);
+    return retry
+        .find(after.map(all::after).orElse(all))
+        .thenCompose(next -> retry.retryAll().thenApply(done -> retry.outcome(next)));
+  }
+
+  /** Collects the tasks of the group, and returns the cursor if the bound has ended the search. */
+  private CompletionStage<Optional<String>> find(TaskSearch search) {
+    return tasks
+        .search(search)
+        .thenCompose(
+            page -> {
+              for (TaskDetails task : page.tasks()) {
+                if (FailedTask.of(task).group().equals(group)) {
+                  predecessors.put(task.view().id(), task.after());
+                }
+              }
+              pages++;
+              return page.next().isPresent() && pages < MAX_EXAMINED / Tasks.MAX_LIST
+                  ? find(search.after(page.next().get()))
+                  : CompletableFuture.completedStage(page.next());
+            });
+  }
+
+  private CompletionStage<Void> retryAll() {
+    CompletionStage<Void> done = CompletableFuture.completedStage(null);
+    for (List<String> round : RetryOrder.inRounds(predecessors)) {
+      for (int from = 0; from < round.size(); from += LOT) {
+        List<String> lot = round.subList(from, Math.min(from + LOT, round.size()));
+        done =
+            done.thenCompose(
+                earlier ->
+                    CompletableFuture.allOf(
+                        lot.stream().map(this::retry).toArray(CompletableFuture[]::new)));
+      }
+    }
+    return done;
+  }
+
+  private CompletableFuture<Boolean> retry(String id) {
+    return tasks.retry(id).handle((task, failure) -> count(failure)).toCompletableFuture();
+  }
+
+  /** Counts an answer, and returns whether its task runs again. */
+  private synchronized boolean count(Throwable failure) {
+    if (failure == null) {
+      retried++;
+      return true;
+    }
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (!(cause instanceof TasksException it) || isOutage(it)) {
+      throw new CompletionException(cause);
+    }
+    refused++;
+    refusal = refusal.or(() -> Optional.of(cause.getMessage()));
+    return false;
+  }
+
+  private static boolean isOutage(TasksException failure) {
+    return failure.code() == TasksException.Code.UNAVAILABLE
+        || failure.code() == TasksException.Code.READ_ONLY;
+  }
+
+  private synchronized Outcome outcome(Optional<String> next) {
+    return new Outcome(retried, refused, refusal, next);
+  }
+}

@@ -1,0 +1,141 @@
+package dev.mesh.server;
+
+import dev.mesh.alerts.Alert;
+import dev.mesh.alerts.AlertRules;
+import dev.mesh.alerts.Alerts;
+import dev.mesh.alerts.FailureReport;
+import dev.mesh.alerts.FailureSample;
+import dev.mesh.alerts.WaitingKind;
+import dev.mesh.http.api.MeshApi;
+import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.ActivityReads;
+import dev.mesh.task.schedule.service.Reply;
+import dev.mesh.task.schedule.service.ScheduleClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Reads the facts for the {@link AlertRules}. It reads only on demand, and callers share the reads,
+ * so more open pages cost no more reads. Thread-safe.
+ */
+final class NodeAlerts {
+  private static final Duration MAX_AGE = Duration.ofSeconds(10);
+
+  /** How long a status waits for the facts, after it has the counts. */
+  private static final long TIMEOUT_MILLIS = 1_000;
+
+  private static final int MAX_KINDS = 300;
+
+  /** The failed tasks are read again at once when their number has changed by this factor. */
+  private static final double FAILED_STEP = 1.02;
+
+  private static final Set<String> PRESENT = Set.of("up", "suspect");
+
+  private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
+
+  private final MeshApi mesh;
+  private final CachedRead<KindFacts> kinds = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<Reply.Late> schedules = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<FailureSample> failures = new CachedRead<>(MAX_AGE, System::nanoTime);
+
+  NodeAlerts(MeshApi mesh) {
+    this.mesh = mesh;
+  }
+
+  CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client) {
+    Alerts unknown = Alerts.unknown(Alert.Type.values());
+    return mesh.countsIfQuick()
+        .thenCompose(
+            counts ->
+                counts
+                    .map(it -> alerts(tasks, client, it))
+                    .orElse(CompletableFuture.completedStage(unknown)))
+        .exceptionally(failure -> unknown);
+  }
+
+  private CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client, TaskCounts counts) {
+    CompletionStage<Alerts> late =
+        schedules
+            .get(client, () -> client.late(Alerts.MAX_OF_TYPE))
+            .thenApply(it -> AlertRules.ofSchedules(it.first(), it.count()));
+    CompletionStage<Alerts> failed =
+        sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
+    return ifQuick(ofKinds(tasks, counts), Alert.Type.UNHANDLED, Alert.Type.BACKLOG)
+        .thenCombine(ifQuick(late, Alert.Type.LATE_SCHEDULE), Alerts::plus)
+        .thenCombine(ifQuick(failed, Alert.Type.FAILURES), Alerts::plus);
+  }
+
+  private static CompletionStage<Alerts> ifQuick(
+      CompletionStage<Alerts> found, Alert.Type... types) {
+    return found
+        .exceptionally(failure -> Alerts.unknown(types))
+        .toCompletableFuture()
+        .completeOnTimeout(Alerts.unknown(types), TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private CompletionStage<Alerts> ofKinds(Tasks tasks, TaskCounts counts) {
+    List<TaskCounts.Kind> suspects = AlertRules.suspects(counts).stream().limit(MAX_KINDS).toList();
+    if (suspects.isEmpty()) {
+      return CompletableFuture.completedStage(Alerts.NONE);
+    }
+    List<String> names = suspects.stream().map(TaskCounts.Kind::name).sorted().toList();
+    Set<String> peers =
+        mesh.peers().stream()
+            .filter(peer -> PRESENT.contains(peer.liveness().status()))
+            .map(MeshApi.Peer::id)
+            .collect(Collectors.toSet());
+    return kinds
+        .get(names, () -> readKinds(tasks, names))
+        .thenApply(facts -> suspects.stream().map(it -> waiting(it, facts, peers)).toList())
+        .thenApply(AlertRules::ofKinds);
+  }
+
+  private static CompletionStage<KindFacts> readKinds(Tasks tasks, List<String> names) {
+    List<List<String>> lots = new ArrayList<>();
+    for (int from = 0; from < names.size(); from += KindActivity.MAX_KINDS) {
+      lots.add(
+          List.copyOf(names.subList(from, Math.min(from + KindActivity.MAX_KINDS, names.size()))));
+    }
+    return Stages.each(lots, ((ActivityReads) tasks)::activity)
+        .thenApply(
+            all ->
+                all.stream()
+                    .flatMap(List::stream)
+                    .collect(Collectors.toMap(KindActivity::kind, it -> it)))
+        .thenCombine(tasks.paused(), KindFacts::new);
+  }
+
+  /** An idle ledger keeps the bids of peers that have gone, so only {@code peers} count. */
+  private static WaitingKind waiting(TaskCounts.Kind kind, KindFacts facts, Set<String> peers) {
+    KindActivity activity = facts.activity().get(kind.name());
+    return new WaitingKind(
+        kind,
+        facts.paused().contains(kind.name()),
+        activity.workers().stream().anyMatch(it -> it.isOutside() || peers.contains(it.name())),
+        activity.openByMinute(),
+        activity.hour().stream().map(it -> it.completed() + it.failed()).toList());
+  }
+
+  CompletionStage<FailureReport> failures(Tasks tasks) {
+    return mesh.countsIfQuick()
+        .thenCompose(quick -> quick.map(CompletableFuture::completedStage).orElseGet(tasks::counts))
+        .thenCompose(counts -> sample(tasks, counts))
+        .thenApply(FailureReport::of);
+  }
+
+  private CompletionStage<FailureSample> sample(Tasks tasks, TaskCounts counts) {
+    long failed = counts.kinds().stream().mapToLong(it -> it.states().failed()).sum();
+    long step = (long) (Math.log1p((double) failed) / Math.log(FAILED_STEP));
+    return failures.get(step, () -> FailureSample.read(tasks, counts));
+  }
+}

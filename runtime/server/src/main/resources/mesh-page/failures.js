@@ -1,0 +1,88 @@
+// The alerts on the work, and the failed tasks grouped by their errors. The overview embeds both.
+
+import { call } from './api.js';
+import { ago, badge, el, fill, form, number } from './dom.js';
+
+const ALERTS_OF_TYPE = 3;
+const GROUPS_SHOWN = 5;
+const KINDS_SHOWN = 3;
+
+const tasksOf = (status, kind) => `#/tasks?${new URLSearchParams({ status, kind })}`;
+const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
+const joined = items => items.flatMap((item, i) => i ? [', ', item] : [item]);
+const folded = (label, items) => items.length > 0 && el('details.folded', el('summary', label), items);
+
+/** The tone of each type of alerts, and the link to its subject. */
+const TYPES = {
+  'unhandled': { tone: 'bad', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
+  'backlog': { tone: 'warn', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
+  'late-schedule': { tone: 'warn', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },
+  'failures': { tone: 'bad', label: 'Show the failed tasks', href: kind => tasksOf('failed', kind) },
+};
+
+/** Shows the alerts in an answer of /v1/status. */
+export function alerts({ alerts: all = [], moreAlerts, uncheckedAlerts = [] }) {
+  const isFirst = alert => all.filter(it => it.type === alert.type).indexOf(alert) < ALERTS_OF_TYPE;
+  const others = all.filter(it => !isFirst(it));
+  return el('div.alerts',
+    all.filter(isFirst).map(alertCard),
+    folded(`${counted(others.length, 'more alert')}`, others.map(alertCard)),
+    moreAlerts > 0 && el('p.quiet', `Not listed: ${counted(moreAlerts, 'more alert')}.`),
+    uncheckedAlerts.length > 0 && el('p.quiet', `Not checked, for lack of an answer: ${uncheckedAlerts.join(', ')}.`));
+}
+
+function alertCard({ type, subject, what, remedy }) {
+  const { tone = 'warn', label, href } = TYPES[type] ?? {};
+  return el(`div.card.alert.is-${tone}`, { 'data-key': `${type} ${subject}` },
+    el('p.what', badge(what, tone)),
+    el('p.remedy', 'What to do: ', withCommands(remedy)),
+    href && el('a', { href: href(subject) }, label));
+}
+
+/** Marks the commands in a remedy: those in quotes, and the one after the last colon. */
+const withCommands = remedy =>
+  remedy.split(/'(mesh [^']+)'|(?<=: )(mesh .+)$/).map((part, i) => i % 3 && part ? el('code', part) : part);
+
+/** Shows an answer of /v1/failures. */
+export function failures({ failed, examined, groups = [], moreGroups } = {}) {
+  const others = groups.slice(GROUPS_SHOWN);
+  return el('section.failures',
+    groups.length > 0 && el('h2', 'Failures by error'),
+    el('div', { role: 'status' }, el('output')),
+    groups.slice(0, GROUPS_SHOWN).map(groupCard),
+    folded(counted(others.length, 'more error'), others.map(groupCard)),
+    moreGroups > 0 && el('p.quiet', `Not listed: ${counted(moreGroups, 'rarer error')}.`),
+    examined < failed && el('p.quiet',
+      `These are the newest ${number(examined)} of ${number(failed)} failed tasks. "Run again" also finds the older ones.`));
+}
+
+function groupCard(group) {
+  const kinds = group.kinds.slice(0, KINDS_SHOWN).map(kind => el('a', { href: tasksOf('failed', kind) }, kind));
+  const examples = group.examples.map(id => el('a', { href: `#/tasks/${encodeURIComponent(id)}` }, id));
+  return el('div.card.failure', { 'data-key': group.id },
+    el('p.count', counted(group.count, 'task')),
+    el('div',
+      el('pre', group.error || '(no message)'),
+      el('p.quiet.small',
+        'Kind ', joined(kinds), group.kinds.length > KINDS_SHOWN && ` and ${group.kinds.length - KINDS_SHOWN} more`,
+        ' · last ', ago(group.latest), ' · such as ', joined(examples))),
+    form('Run again', (_, report) => runAgain(group, report)));
+}
+
+/** Reports the outcome above the groups, because the group's own card goes away. */
+async function runAgain(group, report) {
+  const outcome = document.querySelector('.failures > div > output');
+  const total = { retried: 0, refused: 0 };
+  let next;
+  do {
+    const answer = await call('POST', `/v1/failures/${group.id}/retry${next ? `?after=${encodeURIComponent(next)}` : ''}`, {});
+    total.retried += answer.retried;
+    total.refused += answer.refused;
+    total.refusal ??= answer.refusal;
+    next = answer.next;
+    report(`${number(total.retried)} so far`);
+  } while (next);
+  fill(outcome,
+    el('p', badge(`Started again: ${counted(total.retried, 'task')}`, 'good')),
+    total.refused > 0 && el('p', badge(`Refused: ${counted(total.refused, 'task')}; ${total.refusal}`, 'bad')));
+}

@@ -1,0 +1,133 @@
+package dev.mesh.alerts;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.http.FakeTasks;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.schedule.rules.LateSchedule;
+import dev.mesh.task.schedule.rules.Run;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class AlertRulesTest {
+  private static final Instant NOW = Instant.parse("2030-01-01T12:00:00Z");
+  private static final List<Long> NONE_ENDED = Collections.nCopies(60, 0L);
+  private static final List<Long> MANY_ENDED = Collections.nCopies(60, 50L);
+  private static final List<Long> LEVEL = hour(minute -> 1100);
+
+  private static TaskCounts.Kind kind(String name, int running, int waitSeconds) {
+    return new TaskCounts.Kind(
+        name,
+        new TaskCounts.States(1100, running, 0, 0, 0, 0),
+        TaskCounts.Totals.NONE,
+        Duration.ofSeconds(waitSeconds),
+        0,
+        0);
+  }
+
+  private static List<Long> hour(IntToLongFunction open) {
+    return IntStream.range(0, 60).mapToLong(open).boxed().toList();
+  }
+
+  private static List<Alert> alerts(WaitingKind kind) {
+    return AlertRules.ofKinds(List.of(kind)).listed();
+  }
+
+  private static List<String> busy(int waitSeconds, IntToLongFunction open) {
+    var kind = new WaitingKind(kind("mail", 4, waitSeconds), false, true, hour(open), MANY_ENDED);
+    return alerts(kind).stream().map(Alert::what).toList();
+  }
+
+  @Test
+  void aShortWaitIsNotSuspect() {
+    var counts = new TaskCounts(List.of(kind("a", 0, 9), kind("b", 0, 10)), FakeTasks.RETENTION);
+    assertEquals(List.of(kind("b", 0, 10)), AlertRules.suspects(counts));
+  }
+
+  @Test
+  void namesAKindThatNobodyHandlesOnceAndQuotesIt() {
+    assertEquals(
+        List.of(
+            new Alert(
+                Alert.Type.UNHANDLED,
+                "-x",
+                "nobody handles kind '-x': 1100 tasks wait",
+                "start a peer or a worker with a handler for it, or cancel the tasks; 'mesh tasks --kind=-x --status queued' lists them")),
+        alerts(new WaitingKind(kind("-x", 0, 600), false, false, hour(it -> it), NONE_ENDED)));
+  }
+
+  @Test
+  void aPausedKindRaisesAnAlertOnlyWhileItGrows() {
+    TaskCounts.Kind mail = kind("mail", 0, 600);
+    assertEquals(List.of(), alerts(new WaitingKind(mail, true, false, LEVEL, NONE_ENDED)));
+    assertEquals(
+        "the kind is paused; end the pause: mesh resume mail",
+        alerts(new WaitingKind(mail, true, true, hour(it -> it), NONE_ENDED)).get(0).remedy());
+  }
+
+  @Test
+  void aKindStandsStillIfItsWorkersTakeNothing() {
+    TaskCounts.Kind mail = kind("mail", 0, 60);
+    assertEquals(
+        "kind 'mail' stands still: 1100 tasks wait, and none runs",
+        alerts(new WaitingKind(mail, false, true, LEVEL, NONE_ENDED)).get(0).what());
+    assertEquals(List.of(), alerts(new WaitingKind(mail, false, true, LEVEL, MANY_ENDED)));
+  }
+
+  @Test
+  void findsSteadyGrowthAndBurstsThatPileUp() {
+    assertEquals(
+        List.of("the backlog of kind 'mail' grows: from 550 to 590 open tasks in 4 minutes"),
+        busy(60, minute -> 10L * minute));
+    assertEquals(
+        List.of("the backlog of kind 'mail' grows: from 1050 to 3050 open tasks in 40 minutes"),
+        busy(600, minute -> 1000L * (minute / 10 + 1) - 50L * minute));
+  }
+
+  @Test
+  void ignoresABatchThatDrainsAndGrowthWithoutAWait() {
+    for (int start : List.of(10, 30, 56, 58, 59)) {
+      assertEquals(List.of(), busy(3000, minute -> minute < start ? 0 : 9000 - 10L * minute));
+    }
+    assertEquals(List.of(), busy(59, minute -> 10L * minute));
+  }
+
+  @Test
+  void countsTheAlertsBeyondTheBound() {
+    var kind = new WaitingKind(kind("a", 0, 10), false, false, LEVEL, NONE_ENDED);
+    Alerts alerts = AlertRules.ofKinds(Collections.nCopies(30, kind));
+    assertEquals(List.of(25, 5), List.of(alerts.listed().size(), alerts.more()));
+  }
+
+  @Test
+  void namesTheTaskThatHoldsUpASchedule() {
+    Run skipped = new Run(NOW.toEpochMilli(), "", Run.Outcome.SKIPPED, "");
+    Alerts alerts =
+        AlertRules.ofSchedules(List.of(new LateSchedule("-s", skipped, Optional.of("-s:1"))), 3);
+    assertTrue(alerts.listed().get(0).remedy().endsWith(": mesh cancel -- -s:1"));
+    assertEquals(2, alerts.more());
+  }
+
+  @Test
+  void reportsOnlyNewFailuresWithTheirCommonestError() {
+    List<FailedTask> tasks =
+        List.of(
+            FailedTask.of("a", "mail", NOW, "no address"),
+            FailedTask.of("b", "mail", NOW.minusSeconds(1), "port 25 is closed\nat Smtp"),
+            FailedTask.of("c", "mail", NOW.minusSeconds(2), "port 587 is closed\nat Smtp"),
+            FailedTask.of("d", "print", NOW.minusSeconds(900), "no ink"));
+    FailureSample sample = new FailureSample(tasks, Map.of("mail", 3L, "print", 1L));
+    assertEquals(
+        List.of(
+            "3 tasks of kind 'mail' failed in the last 15 minutes, 2 of them like this: port 25 is closed"),
+        AlertRules.ofFailures(sample, NOW).listed().stream().map(Alert::what).toList());
+  }
+}
