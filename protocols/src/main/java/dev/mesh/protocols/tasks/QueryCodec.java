@@ -49,7 +49,7 @@ final class QueryCodec {
 
   static void write(Filter filter, BinaryWriter out) {
     out.optional(filter.phase(), (it, to) -> to.constant(it)).i32(filter.limit());
-    out.optionalText(filter.after()).optionalText(filter.group());
+    out.optionalText(filter.after()).optionalText(filter.group()).text(filter.idPrefix());
     out.optional(filter.byTime(), QueryCodec::write);
   }
 
@@ -64,6 +64,7 @@ final class QueryCodec {
         in.i32(),
         in.optionalText(),
         in.optionalText(),
+        in.text(),
         in.optional(
             it -> new Call.ByTime(it.optionalText(), it.i64(), it.i64(), it.flag(), it.i64())));
   }

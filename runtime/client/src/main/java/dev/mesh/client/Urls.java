@@ -61,6 +61,7 @@ public final class Urls {
     search.status().ifPresent(it -> path.append("&status=").append(it.text()));
     search.kind().ifPresent(it -> path.append("&kind=").append(it));
     search.group().ifPresent(it -> path.append("&group=").append(it));
+    search.idPrefix().ifPresent(it -> path.append("&idPrefix=").append(encode(it)));
     search.since().ifPresent(it -> path.append("&since=").append(it));
     search.until().ifPresent(it -> path.append("&until=").append(it));
     path.append(search.isNewestFirst() ? "&newestFirst=true" : "");

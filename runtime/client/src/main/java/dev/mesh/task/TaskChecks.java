@@ -36,6 +36,15 @@ final class TaskChecks {
     return id;
   }
 
+  /** Allows one character more than the longest id has, for the colon before a child's name. */
+  static void checkIdPrefix(String start) {
+    if (!Names.isValid(start, MAX_DERIVED_ID_LENGTH + 1, "._:-")) {
+      throw new InvalidTaskException(
+          "no task id starts with '%s'; use only letters, digits, '.', '_', ':' or '-'"
+              .formatted(brief(start)));
+    }
+  }
+
   /** The mesh derives ids by adding a colon and a suffix, so such ids may be longer. */
   private static boolean isDerived(String id) {
     return Names.isValid(id, MAX_DERIVED_ID_LENGTH, "._:-") && id.contains(":");

@@ -15,14 +15,14 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>A search with a kind, a time or {@link #newestFirst} is ordered by the time of submission. Any
- * other search is ordered by id. An invalid value throws an {@link InvalidTaskException}.
+ * other search is ordered by id, and only such a search can have an {@link #idPrefix}. An invalid value throws an {@link InvalidTaskException}.
  */
 public record TaskSearch(
     Optional<TaskStatus> status,
     Optional<String> kind,
     Optional<String> group,
-    Optional<Instant> since,
-    Optional<Instant> until,
+    Optional<String> idPrefix,
+    Span submitted,
     boolean isNewestFirst,
     int limit,
     Optional<String> after) {
@@ -32,12 +32,26 @@ public record TaskSearch(
   public TaskSearch {
     kind.ifPresent(Task::checkKind);
     group.ifPresent(Task::checkGroup);
-    TaskChecks.checkTime("since", since);
-    TaskChecks.checkTime("until", until);
+    idPrefix.ifPresent(TaskChecks::checkIdPrefix);
     TaskChecks.checkRange("limit", limit, 1, Tasks.MAX_LIST);
-    if (since.isPresent() && until.isPresent() && since.get().isAfter(until.get())) {
+    if (idPrefix.isPresent() && isOrderedByTime(kind, submitted, isNewestFirst)) {
       throw new InvalidTaskException(
-          "since %s is later than until %s; swap them".formatted(since.get(), until.get()));
+          "a search for ids that start with '%s' is ordered by id; leave out kind, since, until and newestFirst"
+              .formatted(TaskChecks.brief(idPrefix.get())));
+    }
+  }
+
+  /** The times of submission from {@code since} until just before {@code until}. */
+  public record Span(Optional<Instant> since, Optional<Instant> until) {
+    private static final Span ALWAYS = new Span(Optional.empty(), Optional.empty());
+
+    public Span {
+      TaskChecks.checkTime("since", since);
+      TaskChecks.checkTime("until", until);
+      if (since.isPresent() && until.isPresent() && since.get().isAfter(until.get())) {
+        throw new InvalidTaskException(
+            "since %s is later than until %s; swap them".formatted(since.get(), until.get()));
+      }
     }
   }
 
@@ -48,7 +62,7 @@ public record TaskSearch(
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty(),
+        Span.ALWAYS,
         false,
         DEFAULT_LIMIT,
         Optional.empty());
@@ -56,54 +70,71 @@ public record TaskSearch(
 
   /** Selects only tasks with this status. */
   public TaskSearch status(TaskStatus wanted) {
-    return new TaskSearch(
-        Optional.of(wanted), kind, group, since, until, isNewestFirst, limit, after);
+    return new TaskSearch(Optional.of(wanted), kind, group, idPrefix, submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks of this kind. */
   public TaskSearch kind(String name) {
-    return new TaskSearch(
-        status, Optional.of(name), group, since, until, isNewestFirst, limit, after);
+    return new TaskSearch(status, Optional.of(name), group, idPrefix, submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks of this group. */
   public TaskSearch group(String name) {
-    return new TaskSearch(
-        status, kind, Optional.of(name), since, until, isNewestFirst, limit, after);
+    return new TaskSearch(status, kind, Optional.of(name), idPrefix, submitted, isNewestFirst, limit, after);
+  }
+
+  /** Selects only tasks whose ids start with this text. {@code "ID:"} finds the children of ID. */
+  public TaskSearch idPrefix(String start) {
+    return new TaskSearch(status, kind, group, Optional.of(start), submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks that were submitted at this time or later. */
   public TaskSearch since(Instant time) {
-    return new TaskSearch(
-        status, kind, group, Optional.of(time), until, isNewestFirst, limit, after);
+    return within(new Span(Optional.of(time), until()));
+  }
+
+  /** Returns the earliest time of submission. */
+  public Optional<Instant> since() {
+    return submitted.since();
   }
 
   /** Selects only tasks that were submitted before this time. */
   public TaskSearch until(Instant time) {
-    return new TaskSearch(
-        status, kind, group, since, Optional.of(time), isNewestFirst, limit, after);
+    return within(new Span(since(), Optional.of(time)));
+  }
+
+  /** Returns the time before which the tasks were submitted. */
+  public Optional<Instant> until() {
+    return submitted.until();
+  }
+
+  private TaskSearch within(Span span) {
+    return new TaskSearch(status, kind, group, idPrefix, span, isNewestFirst, limit, after);
   }
 
   /** Begins with the task that was submitted last. */
   public TaskSearch newestFirst() {
-    return new TaskSearch(status, kind, group, since, until, true, limit, after);
+    return new TaskSearch(status, kind, group, idPrefix, submitted, true, limit, after);
   }
 
   /** Sets the most tasks on a page: 1 to {@link Tasks#MAX_LIST}. */
   public TaskSearch limit(int tasks) {
-    return new TaskSearch(status, kind, group, since, until, isNewestFirst, tasks, after);
+    return new TaskSearch(status, kind, group, idPrefix, submitted, isNewestFirst, tasks, after);
   }
 
   /**
    * Continues at {@link TaskPage#next} of the same search. In the order of ids, any id is a cursor.
    */
   public TaskSearch after(String cursor) {
-    return new TaskSearch(
-        status, kind, group, since, until, isNewestFirst, limit, Optional.of(cursor));
+    return new TaskSearch(status, kind, group, idPrefix, submitted, isNewestFirst, limit, Optional.of(cursor));
   }
 
   /** Returns whether the tasks are ordered by the time of submission, and not by id. */
   public boolean isOrderedByTime() {
-    return kind.isPresent() || since.isPresent() || until.isPresent() || isNewestFirst;
+    return isOrderedByTime(kind, submitted, isNewestFirst);
+  }
+
+  private static boolean isOrderedByTime(Optional<String> kind, Span span, boolean isNewestFirst) {
+    return kind.isPresent() || !span.equals(Span.ALWAYS) || isNewestFirst;
   }
 }

@@ -22,7 +22,7 @@ import java.util.Set;
 /** The list of {@code GET /v1/tasks}: reads the search from the query, and writes a page. */
 final class TaskListRoute {
   private static final Set<String> PARAMETERS =
-      Set.of("status", "kind", "group", "since", "until", "newestFirst", "limit", "after", "ids");
+      Set.of("status", "kind", "group", "idPrefix", "since", "until", "newestFirst", "limit", "after", "ids");
 
   private TaskListRoute() {}
 
@@ -32,8 +32,8 @@ final class TaskListRoute {
         call.parameter("status").map(TaskStatus::parse),
         call.parameter("kind"),
         call.parameter("group"),
-        time(call, "since", now),
-        time(call, "until", now),
+        call.parameter("idPrefix"),
+        new TaskSearch.Span(time(call, "since", now), time(call, "until", now)),
         call.flag("newestFirst").orElse(false),
         call.number("limit", 1, Tasks.MAX_LIST)
             .map(Long::intValue)

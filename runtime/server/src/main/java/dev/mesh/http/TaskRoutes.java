@@ -56,6 +56,7 @@ final class TaskRoutes {
                 "status",
                 "kind",
                 "group",
+"idPrefix",
                 "since",
                 "until",
                 "newestFirst",

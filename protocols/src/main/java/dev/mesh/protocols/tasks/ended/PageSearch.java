@@ -62,7 +62,7 @@ public final class PageSearch {
   }
 
   private boolean mayEnterById(ListKey key, NavigableMap<ListKey, TaskView> first) {
-    return filter.isAfterCursor(key) && mayEnter(key, first);
+    return filter.accepts(key) && mayEnter(key, first);
   }
 
   private boolean mayEnter(ListKey key, NavigableMap<ListKey, TaskView> first) {
@@ -82,7 +82,8 @@ public final class PageSearch {
   /** Returns a key that no task of the page precedes; empty if the list has none of its tasks. */
   private Optional<ListKey> bound(PageSummary page) {
     if (filter.byTime().isEmpty()) {
-      return IdPrefixes.boundAfter(page.ids(), filter.after().orElse(""))
+      return IdPrefixes.boundAfter(page.ids(), filter.lowestId())
+          .filter(id -> !filter.isPastPrefix(id))
           .map(id -> new ListKey(0, id));
     } else if (page.lastSubmitted() < filter.earliest()
         || page.firstSubmitted() > filter.latest()) {

@@ -84,9 +84,8 @@ public final class TaskLists {
       return;
     } else if (filter.byTime().isEmpty()) {
       Key index = ListIndex.byId(filter.group(), table);
-      Key from = index.endingIn(filter.after().orElse("")).next();
       state.rows.scan(
-          from,
+          index.endingIn(filter.lowestId()),
           index.end(),
           false,
           (key, value) -> offer(new ListKey(0, key.endingAfter(index, 0))));
@@ -109,7 +108,9 @@ public final class TaskLists {
 
   /** Adds a task if it is among the first. Returns false if it comes too late for this page. */
   private boolean offer(ListKey key) {
-    if (first.size() == filter.limit() && first.comparator().compare(key, first.last()) > 0) {
+    if (filter.isPastPrefix(key.id())) {
+      return false;
+    } else if (first.size() == filter.limit() && first.comparator().compare(key, first.last()) > 0) {
       return false;
     }
     if (filter.accepts(key) && first.add(key) && first.size() > filter.limit()) {

@@ -92,12 +92,15 @@ class ListsTest {
             draws.chance(50) ? began + draws.below(200) : Long.MAX_VALUE,
             draws.chance(50),
             0);
+    boolean isByTime = draws.chance(50);
+    List<String> prefixes = List.of("", "", "o", "o1", "order-of-a-customer-4", "7", "99", "p");
     return new Filter(
         Optional.of(draws.pick(List.of(Phase.values()))).filter(any -> draws.chance(60)),
         1 + draws.below(40),
         Optional.empty(),
         Optional.of("g" + draws.below(3)).filter(any -> draws.chance(40)),
-        Optional.of(byTime).filter(any -> draws.chance(60)));
+        isByTime ? "" : draws.pick(prefixes),
+        Optional.of(byTime).filter(any -> isByTime));
   }
 
   private static List<String> readAll(DeskFixture desk, Filter first) {
@@ -130,5 +133,15 @@ class ListsTest {
 
     assertEquals("order-1101", ((Answer.Listed) desk.answers.get(0)).tasks().get(0).record().id());
     assertTrue(desk.disk.reads - before <= 2);
+
+    before = desk.disk.reads;
+    assertEquals(List.of("order-1100"), readAll(desk, startingWith("order-1100")));
+    assertEquals(List.of(), readAll(desk, startingWith("order-1100:")));
+    assertEquals(List.of(), readAll(desk, startingWith("invoice")));
+    assertTrue(desk.disk.reads - before <= 2);
+  }
+
+  private static Filter startingWith(String prefix) {
+    return new Filter(Optional.empty(), 500, Optional.empty(), Optional.empty(), prefix, Optional.empty());
   }
 }

@@ -38,6 +38,7 @@ final class ListCursor {
             limit,
             Optional.empty(),
             search.group(),
+            search.idPrefix().orElse(""),
             Optional.of(byTime).filter(any -> search.isOrderedByTime()));
     return search.after().map(it -> first.following(read(it, search), limit)).orElse(first);
   }
