@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.Mesh;
 import dev.mesh.multijvm.support.Browser;
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
@@ -25,7 +27,9 @@ final class TaskViews extends Views {
   void check() throws IOException {
     submitsATaskAndShowsItsResultAsText();
     explainsARunningTask(mesh);
-    changesOnlyTheTasksOfAFilter();
+    followsAWorkflowAndSendsItsSignal();
+    showsTheOutputOfAFailedCommand();
+    changesOnlyTheChosenTasks();
   }
 
   private void submitsATaskAndShowsItsResultAsText() {
@@ -37,7 +41,8 @@ final class TaskViews extends Views {
 
   private void explainsARunningTask(Mesh worker) throws IOException {
     join(mesh.tasks().enqueue(Task.of("order").id("order:1").retries(1)));
-    look("tasks/order:1", "waiting", "Why it waits", "has a handler for kind 'order'");
+    browser.open(page + "tasks/order:1");
+    browser.awaitText("Why it waits", "has a handler for kind 'order'");
     worker.tasks().handle("order", TaskViews::chargeAndHang);
     look(
         "tasks/order:1",
@@ -62,28 +67,88 @@ final class TaskViews extends Views {
     throw new IOException("the warehouse is closed");
   }
 
-  private void changesOnlyTheTasksOfAFilter() throws IOException {
+  private void followsAWorkflowAndSendsItsSignal() throws IOException {
+    mesh.tasks().handle("trip", TaskViews::bookTrip);
+    join(mesh.tasks().enqueue(Task.of("echo").id("visa")));
+    join(mesh.tasks().enqueue(Task.of("trip").id("trip").payload("to <i>Oslo</i>").after("visa")));
+    join(mesh.tasks().enqueue(Task.of("echo").id("postcard").after("trip")));
+    look(
+        "tasks/trip",
+        "workflow",
+        "waits for the signal 'approval'",
+        "to <i>Oslo</i>",
+        "result of trip:hotel",
+        "visa",
+        "postcard");
+    browser.enter("value", "<b>yes</b>");
+    browser.awaitText("Result\n", "signal approval", "<b>yes</b>");
+    assertEquals("<b>yes</b>", join(mesh.tasks().get("trip")).result().orElseThrow().asUtf8());
+  }
+
+  private static CompletionStage<byte[]> bookTrip(TaskContext task) throws Exception {
+    task.all(List.of(task.start("hotel", Task.of("echo").payload("room 12"))));
+    return CompletableFuture.completedStage(task.signal("approval"));
+  }
+
+  private void showsTheOutputOfAFailedCommand() throws IOException {
+    String error =
+        """
+        'make' ended with exit code 2
+        {"stdout":"10%\\r\\u001b[32m<b>built</b>\\u001b[0m 3 files","stderr":"\\u001b[1;31mno\\u001b[m rule"}""";
+    mesh.tasks().handle("make", task -> CompletableFuture.failedStage(new PermanentFailure(error)));
+    join(mesh.tasks().enqueue(Task.of("make").id("make").payload("all")));
+    look("tasks/make", "failed-command", "Standard output", "\n<b>built</b> 3 files", "no rule");
+    join(mesh.tasks().pause("make"));
+    browser.press("Run again");
+    browser.awaitText("Why it waits");
+    join(mesh.tasks().cancel("make"));
+    join(mesh.tasks().resume("make"));
+  }
+
+  private void changesOnlyTheChosenTasks() throws IOException {
     Tasks tasks = mesh.tasks();
     tasks.handle(
         "flaky", task -> CompletableFuture.failedStage(new IOException("the server is down")));
     join(
         tasks.enqueueAll(
-            IntStream.range(0, 61)
+            IntStream.range(0, 63)
                 .mapToObj(i -> Task.of("flaky").id("report-" + i).group(i < 60 ? "night" : "day"))
                 .toList()));
     join(tasks.awaitGroup("night", TestPeer.TIMEOUT));
     join(tasks.awaitGroup("day", TestPeer.TIMEOUT));
     join(tasks.pause("flaky"));
-    look("tasks?status=failed&group=night", "tasks", "the server is down", "Next page");
-    browser.press("Re-run all failed");
+    look("tasks?status=failed&kind=flaky", "tasks", "the server is down", "failed 63");
+    browser.press("Next page");
+    browser.awaitText("First page", "the server is down");
+    browser.enter("group", "night");
+    browser.awaitText("Next page");
+    browser.press("Run all failed again");
     browser.confirm();
-    browser.awaitText("Done: 60", "No task matches");
-    browser.press("queued");
-    browser.awaitText("Cancel all queued", "report-0");
-    assertEquals(page + "tasks?status=queued&group=night", browser.url());
+    browser.awaitText("Done: 60 of 60", "No task matches");
+    browser.open(page + "tasks?status=queued&group=night&since=1h");
+    browser.awaitText("Cancel all queued", "report-");
     browser.press("Cancel all queued");
     browser.confirm();
-    browser.awaitText("Done: 60", "No task matches");
-    assertEquals(TaskStatus.FAILED, join(tasks.get("report-60")).status());
+    browser.awaitText("Done: 60 of 60", "No task matches");
+    changesOnlyTheSelectedRows();
+    join(tasks.resume("flaky"));
+  }
+
+  private void changesOnlyTheSelectedRows() {
+    browser.open(page + "tasks?group=day");
+    browser.awaitText("failed 3");
+    browser.enter("idPrefix", "report-6");
+    browser.awaitText("In the order of ids", "report-62");
+    browser.enter("Select report-61", " ");
+    browser.press("Run selected again");
+    browser.confirm();
+    browser.awaitText("Done: 1 of 1", "is paused");
+    browser.enter("Select all rows", " ");
+    browser.awaitText("3 selected");
+    browser.press("Cancel selected");
+    browser.confirm();
+    join(mesh.tasks().awaitGroup("day", TestPeer.TIMEOUT));
+    assertEquals(TaskStatus.FAILED, join(mesh.tasks().get("report-60")).status());
+    assertEquals(TaskStatus.CANCELLED, join(mesh.tasks().get("report-61")).status());
   }
 }

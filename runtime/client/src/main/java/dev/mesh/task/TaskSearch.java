@@ -15,7 +15,8 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>A search with a kind, a time or {@link #newestFirst} is ordered by the time of submission. Any
- * other search is ordered by id, and only such a search can have an {@link #idPrefix}. An invalid value throws an {@link InvalidTaskException}.
+ * other search is ordered by id, and only such a search can have an {@link #idPrefix}. An invalid
+ * value throws an {@link InvalidTaskException}.
  */
 public record TaskSearch(
     Optional<TaskStatus> status,
@@ -70,22 +71,26 @@ public record TaskSearch(
 
   /** Selects only tasks with this status. */
   public TaskSearch status(TaskStatus wanted) {
-    return new TaskSearch(Optional.of(wanted), kind, group, idPrefix, submitted, isNewestFirst, limit, after);
+    return new TaskSearch(
+        Optional.of(wanted), kind, group, idPrefix, submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks of this kind. */
   public TaskSearch kind(String name) {
-    return new TaskSearch(status, Optional.of(name), group, idPrefix, submitted, isNewestFirst, limit, after);
+    return new TaskSearch(
+        status, Optional.of(name), group, idPrefix, submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks of this group. */
   public TaskSearch group(String name) {
-    return new TaskSearch(status, kind, Optional.of(name), idPrefix, submitted, isNewestFirst, limit, after);
+    return new TaskSearch(
+        status, kind, Optional.of(name), idPrefix, submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks whose ids start with this text. {@code "ID:"} finds the children of ID. */
   public TaskSearch idPrefix(String start) {
-    return new TaskSearch(status, kind, group, Optional.of(start), submitted, isNewestFirst, limit, after);
+    return new TaskSearch(
+        status, kind, group, Optional.of(start), submitted, isNewestFirst, limit, after);
   }
 
   /** Selects only tasks that were submitted at this time or later. */
@@ -126,7 +131,8 @@ public record TaskSearch(
    * Continues at {@link TaskPage#next} of the same search. In the order of ids, any id is a cursor.
    */
   public TaskSearch after(String cursor) {
-    return new TaskSearch(status, kind, group, idPrefix, submitted, isNewestFirst, limit, Optional.of(cursor));
+    return new TaskSearch(
+        status, kind, group, idPrefix, submitted, isNewestFirst, limit, Optional.of(cursor));
   }
 
   /** Returns whether the tasks are ordered by the time of submission, and not by id. */

@@ -22,7 +22,17 @@ import java.util.Set;
 /** The list of {@code GET /v1/tasks}: reads the search from the query, and writes a page. */
 final class TaskListRoute {
   private static final Set<String> PARAMETERS =
-      Set.of("status", "kind", "group", "idPrefix", "since", "until", "newestFirst", "limit", "after", "ids");
+      Set.of(
+          "status",
+          "kind",
+          "group",
+          "idPrefix",
+          "since",
+          "until",
+          "newestFirst",
+          "limit",
+          "after",
+          "ids");
 
   private TaskListRoute() {}
 

@@ -56,7 +56,7 @@ final class TaskRoutes {
                 "status",
                 "kind",
                 "group",
-"idPrefix",
+                "idPrefix",
                 "since",
                 "until",
                 "newestFirst",

@@ -110,7 +110,8 @@ public final class TaskLists {
   private boolean offer(ListKey key) {
     if (filter.isPastPrefix(key.id())) {
       return false;
-    } else if (first.size() == filter.limit() && first.comparator().compare(key, first.last()) > 0) {
+    } else if (first.size() == filter.limit()
+        && first.comparator().compare(key, first.last()) > 0) {
       return false;
     }
     if (filter.accepts(key) && first.add(key) && first.size() > filter.limit()) {

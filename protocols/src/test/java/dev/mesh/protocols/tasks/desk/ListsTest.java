@@ -142,6 +142,7 @@ class ListsTest {
   }
 
   private static Filter startingWith(String prefix) {
-    return new Filter(Optional.empty(), 500, Optional.empty(), Optional.empty(), prefix, Optional.empty());
+    return new Filter(
+        Optional.empty(), 500, Optional.empty(), Optional.empty(), prefix, Optional.empty());
   }
 }

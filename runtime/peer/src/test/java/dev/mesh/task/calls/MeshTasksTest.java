@@ -285,6 +285,21 @@ class MeshTasksTest {
     assertThrows(InvalidTaskException.class, () -> tasks.search(sought.after("seek-a")));
   }
 
+  @Test
+  void searchesByTheStartOfAnId() throws Exception {
+    for (String id : List.of("star", "start", "start:1", "start:2", "starve")) {
+      get(tasks.enqueue(Task.of("started").id(id)));
+    }
+    TaskSearch start = TaskSearch.all().idPrefix("start").limit(2);
+    TaskPage first = get(tasks.search(start));
+    TaskPage second = get(tasks.search(start.after(first.next().orElseThrow())));
+    assertEquals(List.of("start", "start:1"), ids(first));
+    assertEquals(List.of("start:2"), ids(second));
+    assertEquals(Optional.empty(), second.next());
+    assertThrows(InvalidTaskException.class, () -> start.kind("started"));
+    assertThrows(InvalidTaskException.class, () -> start.idPrefix("a b"));
+  }
+
   private static List<String> ids(TaskPage page) {
     return page.tasks().stream().map(task -> task.view().id()).toList();
   }

@@ -1,0 +1,95 @@
+// Cancels many tasks, or runs them again: the selected rows of a list, or all tasks of its filter.
+
+import { form, number } from './dom.js';
+import { OPEN, cancel, cursorOf, list, parentOf, retry } from './taskapi.js';
+
+const ACTIONS = [
+  { words: what => `Cancel ${what}`, states: OPEN, change: cancel },
+  { words: what => `Run ${what} again`, states: ['failed'], change: retry },
+];
+const MAX_TASKS = 10_000;
+const PAGE = 500;
+const AT_ONCE = 50;
+
+/** The answers for a task that is gone, or whose state has changed since it was listed. */
+const OUTDATED = [404, 409, 410];
+
+/** Makes the buttons for the tasks that `selected` returns. Calls `onDone` after a change. */
+export const forSelection = (selected, onDone) => ACTIONS.map(action =>
+  form(action.words('selected'), async (values, report) => {
+    const tasks = selected().filter(it => action.states.includes(it.status));
+    if (tasks.length === 0) return `No selected task is ${nameOf(action.states)}.`;
+    if (!confirm(`${action.words(count(tasks, action.states))}?`)) return '';
+    return changeAll(tasks, action, report).finally(onDone);
+  }));
+
+/** Makes the buttons for the tasks of a filter, on all pages. */
+export const forFilter = filter => ACTIONS.map(action => {
+  const states = action.states.filter(status => !filter.status || status === filter.status);
+  return states.length > 0 && form(action.words(`all ${nameOf(states)}`), async (values, report) => {
+    const found = await find(filter, states);
+    const tasks = found.slice(0, MAX_TASKS);
+    const rest = found.length > MAX_TASKS ? ' More tasks match; press the button again for them.' : '';
+    if (tasks.length === 0) return `No task of this filter is ${nameOf(states)}.`;
+    if (!confirm(`${action.words(`${count(tasks, states)} ${scopeOf(filter)}`)}?${rest}`)) return '';
+    return await changeAll(tasks, action, report) + rest;
+  });
+});
+
+const nameOf = states => states.length > 1 ? 'open' : states[0];
+const count = (tasks, states) => `${number(tasks.length)} ${nameOf(states)} ${tasks.length === 1 ? 'task' : 'tasks'}`;
+
+const scopeOf = ({ kind, group, idPrefix, since, until }) => [
+  kind && `of the kind ${kind}`,
+  group && `of the group ${group}`,
+  idPrefix && `whose ids start with ${idPrefix}`,
+  (since || until) && 'of the chosen time',
+].filter(Boolean).join(' ') || 'of the whole mesh';
+
+/** Reads the oldest tasks of a filter, and stops when it has more than one click may change. */
+async function find(filter, states) {
+  const found = new Map();
+  const since = filter.idPrefix ? null : filter.since ?? new Date(0).toISOString(); // orders the list by time
+  for (const status of states) {
+    for (let after, hasMore = true; hasMore && found.size <= MAX_TASKS;) {
+      const page = await list({ ...filter, status, since, after, limit: PAGE });
+      page.forEach(it => found.set(it.id, it));
+      hasMore = page.length === PAGE;
+      after = hasMore && cursorOf(page.at(-1), filter);
+    }
+  }
+  return [...found.values()];
+}
+
+async function changeAll(tasks, { change }, report) {
+  let changed = 0;
+  const progress = () => `${number(changed)} of ${number(tasks.length)}`;
+  for (const ids of batches(needsOf(tasks))) {
+    const outcomes = await Promise.allSettled(ids.map(change));
+    changed += outcomes.filter(it => it.value).length;
+    const refusal = outcomes.find(it => it.reason && !OUTDATED.includes(it.reason.status));
+    if (refusal) throw new Error(`Stopped after ${progress()}: ${refusal.reason.message}`);
+    report(`${progress()}…`);
+  }
+  return `Done: ${progress()}.${changed < tasks.length ? ' The others had changed in the meantime.' : ''}`;
+}
+
+/** Maps the id of each task to the tasks that it needs, if it has failed: its predecessors and its children. */
+function needsOf(tasks) {
+  const needs = new Map(tasks.map(it => [it.id, it.status === 'failed' ? [...it.after ?? []] : []]));
+  for (const { id, after = [] } of tasks.filter(it => it.status === 'failed')) {
+    if (!after.includes(parentOf(id))) needs.get(parentOf(id))?.push(id);
+  }
+  return needs;
+}
+
+/** Yields the ids in batches. A task comes after the tasks that it needs, or it would fail again. */
+function* batches(needs) {
+  const left = new Set(needs.keys());
+  while (left.size > 0) {
+    const free = [...left].filter(id => !needs.get(id).some(it => left.has(it)));
+    const next = free.length > 0 ? free : [...left];
+    next.forEach(id => left.delete(id));
+    for (let i = 0; i < next.length; i += AT_ONCE) yield next.slice(i, i + AT_ONCE);
+  }
+}

@@ -1,0 +1,34 @@
+// The routes and addresses of tasks, which their views share.
+
+import { call } from './api.js';
+import { duration, el } from './dom.js';
+
+export const OPEN = ['queued', 'awarded', 'running'];
+export const ID_PATTERN = '[A-Za-z0-9._:\\-]+';
+
+const search = filter => new URLSearchParams(Object.entries(filter).filter(([, value]) => value));
+
+export const listPath = filter => `/v1/tasks?${search(filter)}`;
+export const taskPath = id => `/v1/tasks/${encodeURIComponent(id)}`;
+export const listAddress = filter => `#/tasks?${search(filter)}`;
+export const taskAddress = id => `#/tasks/${id}`;
+export const taskLink = id => el('a', { href: taskAddress(id) }, id);
+
+/** Returns the place after a task in a list. Only a search for the start of an id is ordered by id. */
+export const cursorOf = (task, { idPrefix }) => idPrefix ? task.id : `${Date.parse(task.submitted)}~${task.id}`;
+
+/** Returns the id from which the mesh may have derived this one, as it does for children. */
+export const parentOf = id => /^(.+):[^:]+$/.exec(id)?.[1];
+
+export const isOpen = task => OPEN.includes(task.status);
+export const list = filter => call('GET', listPath(filter));
+export const cancel = async id => (await call('DELETE', taskPath(id))).status === 'cancelled';
+export const retry = async id => Boolean(await call('POST', `${taskPath(id)}/retry`));
+
+/** Sends a signal under a new id, so that it queues behind earlier signals of its name. */
+export function signal(id, name, value) {
+  const unique = crypto.getRandomValues(new Uint32Array(3)).join('-');
+  return call('POST', `${taskPath(id)}/signals/${encodeURIComponent(name)}?id=${unique}`, new Blob([value]));
+}
+
+export const between = (from, to) => duration(Math.max(0, Date.parse(to) - Date.parse(from)));

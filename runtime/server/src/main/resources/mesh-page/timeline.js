@@ -1,0 +1,95 @@
+// The life of a task in the order of time: its attempts, steps, children and signals.
+
+import { badge, el, time } from './dom.js';
+import { error, headline, output } from './output.js';
+import { between, taskLink } from './taskapi.js';
+
+/** Among equal times, a step comes after the start of its attempt and before the end. */
+const [START, STEP, END] = [0, 1, 2];
+
+export function timeline(task, children) {
+  const { history, steps = [] } = task;
+  const starts = startsOf(steps);
+  const named = new Set(starts.values());
+  const childOf = entry => taskLink(starts.get(entry) ?? task.id + entry.slice(entry.indexOf(':')));
+  const events = [
+    ...history.map(ofHistory),
+    ...children.filter(it => !named.has(it.id)).map(it =>
+      ({ time: it.submitted, rank: STEP, title: [badge('started', 'busy'), ' ', taskLink(it.id)] })),
+    ...steps.map(it => ({ time: it.time, rank: STEP, ...ofStep(it, childOf) })).filter(it => it.title),
+  ].sort((a, b) => Date.parse(a.time) - Date.parse(b.time) || a.rank - b.rank);
+  return el('ol.timeline', events.map((it, i) => el('li',
+    it.title,
+    el('span.quiet.small.when', time(it.time), i > 0 && ` · +${between(events[0].time, it.time)}`),
+    it.detail)));
+}
+
+/** Maps the entry of each named child to the child's id, unless the preview has cut the id. */
+const startsOf = steps => new Map(steps
+  .filter(it => it.name.startsWith('start:child:') && it.preview?.includes(' '))
+  .map(it => [it.name.slice('start:'.length), it.preview.split(' ')[0]]));
+
+function ofHistory({ time, status, attempt, peer, note }) {
+  const where = peer && ` at ${peer}`;
+  if (status !== 'queued') {
+    const rank = ['awarded', 'running'].includes(status) ? START : END;
+    const detail = note && el('pre', headline(note));
+    return { time, rank, detail, title: [badge(status), attempt > 0 && `, attempt ${attempt}`, where] };
+  }
+  return attempt > 0
+    ? { time, rank: END, title: [badge(`attempt ${attempt} ended`, 'warn'), where], detail: note && error(note) }
+    : { time, rank: START, title: badge(note ?? status) };
+}
+
+/** Puts an entry of the history into words. StepNames.java lists the entries. */
+function ofStep({ name, peer, preview = '' }, childOf) {
+  const [, prefix = '', rest] = /^(?:([^:]*):)?(.*)$/.exec(name);
+  const where = peer && ` at ${peer}`;
+  const detail = preview && el('pre', output(preview));
+  const subject = entry => /^(run|child):/.test(entry) ? childOf(entry) : entry.replace(/^after:/, '');
+  switch (prefix) {
+    case '':
+      return { title: [badge(`step ${name}`, 'good'), where], detail };
+    case 'failed':
+      return { title: [badge('failure of', 'bad'), ' ', subject(rest), where], detail: el('pre', messageOf(preview)) };
+    case 'signal':
+      return { title: badge(`signal ${rest.split(':')[0]}`, 'busy'), detail };
+    case 'start':
+      return rest.startsWith('child:')
+        ? { title: [badge('started', 'busy'), ' ', childOf(rest)] }
+        : { title: badge(`step ${rest.split(':')[1]} will be retried`, 'warn'), detail: el('pre', preview.replace(/^\d* ?/, '')) };
+    case 'run':
+    case 'child':
+      return { title: [badge('result of', 'good'), ' ', childOf(name)], detail };
+    case 'ended':
+      return { title: [preview ? badge('no result of', 'bad') : badge('new run of', 'busy'), ' ', subject(rest)], detail };
+    case 'sleep':
+      return { title: badge('woke from a sleep') };
+    case 'timer':
+      return { title: badge(`timer ${rest} is over`) };
+    case 'retry':
+      return { title: badge(`retry of step ${rest.split(':')[0]}`, 'busy') };
+    case 'cleanup':
+      return { title: [badge('is cleaned up by', 'warn'), ' ', taskLink(preview)] };
+    case 'cancel':
+      return { title: [badge('cleans up after', 'warn'), ' ', taskLink(preview)] };
+    case 'cancelled':
+      return { title: badge('the handler saw the cancel', 'warn') };
+    case 'omitted':
+      return { title: badge(`${preview} earlier steps are not listed`) };
+    case 'state':
+      return {};
+    default:
+      return { title: badge(`${prefix} ${rest}`), detail };
+  }
+}
+
+/** Reads the message from the JSON of a failure, of which a preview may have only the beginning. */
+function messageOf(preview) {
+  const message = /^\{"message":"((?:[^"\\]|\\[^u]|\\u\w{4})*)/.exec(preview)?.[1];
+  try {
+    return output(message ? JSON.parse(`"${message}"`) : preview);
+  } catch {
+    return preview;
+  }
+}
