@@ -42,6 +42,20 @@ public record TaskSearch(
     }
   }
 
+  /** Creates a search for tasks with any ids. */
+  public TaskSearch(
+      Optional<TaskStatus> status,
+      Optional<String> kind,
+      Optional<String> group,
+      Optional<Instant> since,
+      Optional<Instant> until,
+      boolean isNewestFirst,
+      int limit,
+      Optional<String> after) {
+    this(
+        status, kind, group, Optional.empty(), new Span(since, until), isNewestFirst, limit, after);
+  }
+
   /** The times of submission from {@code since} until just before {@code until}. */
   public record Span(Optional<Instant> since, Optional<Instant> until) {
     private static final Span ALWAYS = new Span(Optional.empty(), Optional.empty());
