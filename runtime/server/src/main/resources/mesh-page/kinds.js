@@ -6,7 +6,7 @@ import { badge, duration, el, field, figure, form, number, table } from './dom.j
 const WIDTH = 120;
 const HEIGHT = 26;
 const MIN_MINUTES = 10;
-const MAX_NAMED_WORKERS = 4;
+const MAX_NAMED_WORKERS = 3;
 
 const sum = values => values.reduce((a, b) => a + b, 0);
 const tasksOf = (filter, content) => el('a', { href: `#/tasks?${new URLSearchParams(filter)}` }, content);
@@ -29,7 +29,7 @@ export function kinds({ all, paused, kinds: shown, moreKinds }, prefix) {
       figure('Longest wait', millisOf(all.oldestWait) ? duration(millisOf(all.oldestWait)) : 'none')),
     el('h2', 'Kinds of tasks'),
     el('p.quiet.small',
-      shown.length > 0 && `The charts show the last ${minutes} minutes of the whole mesh, with a bar for each minute. `,
+      shown.length > 0 && `A bar for each of the last ${minutes} minutes: open tasks, ended tasks (failed ones on top), and the mean and longest run. `,
       moreKinds > 0 && `These are the ${shown.length} busiest kinds of ${number(shown.length + moreKinds)}.`),
     el('div', (moreKinds > 0 || prefix) && form('Find kinds', find, field('Start of the name', { name: 'prefix', value: prefix }))),
     el('div.kinds', table(shown, prefix ? `No kind begins with "${prefix}".` : 'The mesh has no tasks yet.', columns(paused, minutes))),
@@ -106,11 +106,11 @@ function chart(minutes, label, series) {
 function workers({ workers: all, moreWorkers, counts }) {
   if (all.length === 0) return counts.queued > 0 ? badge('nobody', 'warn') : el('span.quiet', 'nobody');
   const line = ({ name, outside, running }) =>
-    el('div', name, outside && note('outside'), running > 0 && el('span.busy.small.short', ` runs ${number(running)}`));
+    el('div', name, outside && note('outside'), running > 0 && el('span.busy.small', ` runs ${number(running)}`));
   const rest = all.slice(MAX_NAMED_WORKERS);
   return [
     all.slice(0, MAX_NAMED_WORKERS).map(line),
-    rest.length > 0 && el('details', el('summary', `${rest.length} more`), rest.map(line), moreWorkers && note('Further workers are left out.')),
+    rest.length > 0 && el('details', el('summary', `${rest.length} more`), rest.map(line), moreWorkers && el('p.quiet', 'Further workers are left out.')),
   ];
 }
 
