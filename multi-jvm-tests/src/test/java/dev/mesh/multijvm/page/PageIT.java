@@ -83,6 +83,11 @@ class PageIT {
     check(new CoordinationViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }
 
+  @Test
+  void failures() throws Exception {
+    check(new FailureViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
   private static void check(Views views) throws Exception {
     views.check();
     assertEquals(List.of(), browser.errors());
