@@ -29,7 +29,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tasks of kind {{ $labels.subject }} have failed in the last 15 minutes."
-          description: "The live page groups them by their errors. Mend the cause, and run them again."
+          description: "The live page groups them by their errors. Fix the cause, and run them again."
       - alert: MeshBacklogNearlyFull
         expr: max by (job, kind) (mesh_kind_disk_share_used_ratio) >= 0.8
         for: 1m

@@ -141,7 +141,7 @@ public final class AlertRules {
           late(
               schedule,
               "%s was refused: %s".formatted(run, oneLine(schedule.run().error())),
-              "mend the cause, which 'mesh schedule show %s' has in full, and then: mesh schedule run %s"
+              "fix the cause, which 'mesh schedule show %s' has in full, and then: mesh schedule run %s"
                   .formatted(name, name));
       case PENDING, SUBMITTED ->
           late(
@@ -185,7 +185,7 @@ public final class AlertRules {
                 groups.size() == 1 ? "" : ", %d of them like this".formatted(groups.get(0).count()),
                 oneLine(groups.get(0).error()));
     String remedy =
-        "%s lists the errors; mend the cause, and then: mesh retry --all %s"
+        "%s lists the errors; fix the cause, and then: mesh retry --all %s"
             .formatted(list(kind, "failed"), ShellWords.option("--kind", kind));
     return new Alert(Alert.Type.FAILURES, kind, what, remedy);
   }

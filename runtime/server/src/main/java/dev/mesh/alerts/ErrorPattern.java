@@ -36,6 +36,7 @@ final class ErrorPattern {
       Pattern.compile(".*[\\p{N}/\\\\@].*|[a-fA-F]{8,}|.+\\.[a-z]{1,7}");
 
   private static final Pattern CLASS_NAME = Pattern.compile("[\\w.]+(Exception|Error)");
+  private static final Pattern QUOTED = Pattern.compile("['\"‘]\\*['\"’]");
   private static final Pattern SEVERAL = Pattern.compile("\\*(?:[, ]++\\*)++");
 
   private ErrorPattern() {}
@@ -60,6 +61,7 @@ final class ErrorPattern {
         WORD.matcher(text)
             .replaceAll(
                 it -> isVariable(it.group(), task) ? ANY : Matcher.quoteReplacement(it.group()));
+    text = QUOTED.matcher(text).replaceAll(ANY); // tools quote only the paths that need it
     return Arrays.stream(SEVERAL.matcher(text).replaceAll(ANY).strip().split("\\s+"))
         .limit(MAX_WORDS)
         .collect(Collectors.joining(" "));

@@ -35,6 +35,7 @@ class ErrorPatternTest {
   void ignoresPathsAndColours() {
     assertTogether("/var/in/cat (No such file)", "C:\\in\\dog (No such file)");
     assertTogether("cannot open '/home/my files/a': denied", "cannot open 'report.csv': denied");
+    assertTogether("cat: '/in/c d': missing", "cat: /in/a: missing");
     assertTogether("GET https://a.org/x?q=a&r=b: refused", "GET http://b.org: refused");
     assertTogether("\u001b[31mbroken\u001b[0m\n", "broken");
   }
