@@ -1,6 +1,7 @@
 // The overview: what needs attention, whether the work gets done, and the peers.
 
 import { badge, el, figure, number, toneOf } from './dom.js';
+import { alerts, failures } from './failures.js';
 import { kinds } from './kinds.js';
 import { graph } from './peers.js';
 
@@ -12,6 +13,7 @@ export function overview({ query, live }) {
       el('div.card', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
     live('/v1/status', verdict),
     live(prefix ? `/v1/activity?${new URLSearchParams({ prefix })}` : '/v1/activity', activity => kinds(activity, prefix)),
+    live('/v1/failures', body => failures(body)),
     el('h2', 'Peers'),
     live('/v1/metrics', ({ load, store }) => el('div.grid',
       figure('Peers up', load?.peers),
@@ -21,8 +23,8 @@ export function overview({ query, live }) {
   ];
 }
 
-function headline({ verdict: state, alerts = [] }) {
-  if (state === 'healthy' && alerts.length > 0) return badge('The mesh takes writes, but its work needs attention', 'warn');
+function headline({ verdict: state, alerts: found = [] }) {
+  if (state === 'healthy' && found.length > 0) return badge('The mesh takes writes, but its work needs attention', 'warn');
   return badge({
     healthy: 'The mesh takes writes',
     degraded: 'The mesh has a majority for writes, but needs attention',
@@ -36,6 +38,7 @@ function verdict(status) {
       el('p.large', headline(status)),
       el('p', status.safeToStopOne ? 'It is safe to stop one peer.' : `Do not stop a peer: ${status.notSafeBecause}.`)),
     status.problems.map(finding('bad')),
+    alerts(status),
     status.warnings.map(finding('warn')),
   ];
 }
