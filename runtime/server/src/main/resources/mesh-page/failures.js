@@ -26,7 +26,7 @@ export function alerts({ alerts: all = [], moreAlerts, uncheckedAlerts = [] }) {
   const others = all.filter(it => !isFirst(it));
   return el('div.alerts',
     all.filter(isFirst).map(alertCard),
-    folded(`${counted(others.length, 'more alert')}`, others.map(alertCard)),
+    folded(counted(others.length, 'more alert'), others.map(alertCard)),
     moreAlerts > 0 && el('p.quiet', `Not listed: ${counted(moreAlerts, 'more alert')}.`),
     uncheckedAlerts.length > 0 && el('p.quiet', `Not checked, for lack of an answer: ${uncheckedAlerts.join(', ')}.`));
 }
@@ -47,7 +47,7 @@ const withCommands = remedy =>
 export function failures({ failed, examined, groups = [], moreGroups } = {}) {
   const others = groups.slice(GROUPS_SHOWN);
   return el('section.failures',
-    groups.length > 0 && el('h2', 'Failures by error'),
+    el('h2', { hidden: groups.length === 0 }, 'Failures by error'), // keeps its place, and so does the outcome
     el('div', { role: 'status' }, el('output')),
     groups.slice(0, GROUPS_SHOWN).map(groupCard),
     folded(counted(others.length, 'more error'), others.map(groupCard)),
@@ -73,16 +73,22 @@ function groupCard(group) {
 async function runAgain(group, report) {
   const outcome = document.querySelector('.failures > div > output');
   const total = { retried: 0, refused: 0 };
-  let next;
-  do {
-    const answer = await call('POST', `/v1/failures/${group.id}/retry${next ? `?after=${encodeURIComponent(next)}` : ''}`, {});
-    total.retried += answer.retried;
-    total.refused += answer.refused;
-    total.refusal ??= answer.refusal;
-    next = answer.next;
-    report(`${number(total.retried)} so far`);
-  } while (next);
+  let next, problem;
+  try {
+    do {
+      const after = next ? `?after=${encodeURIComponent(next)}` : '';
+      const answer = await call('POST', `/v1/failures/${group.id}/retry${after}`, {});
+      total.retried += answer.retried;
+      total.refused += answer.refused;
+      total.refusal ??= answer.refusal;
+      next = answer.next;
+      report(`${number(total.retried)} so far`);
+    } while (next);
+  } catch (failure) {
+    problem = badge(failure.message, 'bad');
+  }
   fill(outcome,
-    el('p', badge(`Started again: ${counted(total.retried, 'task')}`, 'good')),
-    total.refused > 0 && el('p', badge(`Refused: ${counted(total.refused, 'task')}; ${total.refusal}`, 'bad')));
+    (total.retried > 0 || !problem) && el('p', badge(`Started again: ${counted(total.retried, 'task')}`, 'good')),
+    total.refused > 0 && el('p', badge(`Refused: ${counted(total.refused, 'task')}; ${total.refusal}`, 'bad')),
+    problem && el('p', problem));
 }
