@@ -40,6 +40,8 @@ import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -161,6 +163,18 @@ class SchedulesTest {
     join(schedules.put(yearly(name, Task.of("echo").notifyUrl(URI.create("https://a.invalid/")))));
     assertEquals(Code.INVALID, failureOf(schedules.runNow(name)));
     assertTrue(runsOf(name).get(0).error().orElseThrow().contains("mesh.tasks.notify"));
+
+    Reply.Late late = join(ScheduleClient.get(mesh.system()).late(100));
+    assertTrue(late.first().stream().anyMatch(it -> it.name().equals(name)));
+    assertSurvivesTheWire(late);
+    assertSurvivesTheWire(new Call.ReadLate(1, mesh.system().ignoreRef()));
+  }
+
+  private static void assertSurvivesTheWire(Object message) {
+    Serialization wire = SerializationExtension.get(mesh.system());
+    int serializer = wire.findSerializerFor(message).identifier();
+    byte[] bytes = wire.serialize(message).get();
+    assertEquals(message, wire.deserialize(bytes, serializer, message.getClass().getName()).get());
   }
 
   @Test
