@@ -5,48 +5,91 @@
 
 import { readEvents, useToken } from './api.js';
 import { badge, el, field, fill, form } from './dom.js';
-import { groups, overview, peers } from './cluster.js';
-import { decisions, locks, schedules } from './coordination.js';
-import { metrics } from './metrics.js';
-import { task, tasks } from './tasks.js';
+import * as agents from './agents.js';
+import * as decisions from './decisions.js';
+import * as groups from './groups.js';
+import * as locks from './locks.js';
+import * as memory from './memory.js';
+import * as metrics from './metrics.js';
+import * as overview from './overview.js';
+import * as peers from './peers.js';
+import * as replication from './replication.js';
+import * as schedules from './schedules.js';
+import * as tasks from './tasks.js';
 
-const VIEWS = new Map(Object.entries({ '': overview, peers, groups, tasks, decisions, locks, schedules, metrics }));
+/** The navigation. `#/NAME` shows the view `all`, and `#/NAME/ID` shows the view `one`. */
+const SECTIONS = {
+  Work: [
+    { name: '', label: 'Overview', all: overview.overview },
+    { name: 'tasks', label: 'Tasks', all: tasks.tasks, one: tasks.task },
+    { name: 'task-groups', label: 'Groups', all: groups.groups, one: groups.group },
+    { name: 'schedules', label: 'Schedules', all: schedules.schedules, one: schedules.schedule },
+  ],
+  Coordination: [
+    { name: 'memory', label: 'Memory', all: memory.memory },
+    { name: 'agents', label: 'Agents', all: agents.agents },
+    { name: 'locks', label: 'Locks', all: locks.locks },
+    { name: 'decisions', label: 'Decisions', all: decisions.decisions },
+  ],
+  Cluster: [
+    { name: 'peers', label: 'Peers', all: peers.peers },
+    { name: 'replication', label: 'Replication', all: replication.replication },
+    { name: 'metrics', label: 'Metrics', all: metrics.metrics },
+  ],
+};
 const RECONNECT_MILLIS = 2000;
+const EVENT_NAMES = 'abcdefghij';
+const QUIET_MILLIS = 150;
 const main = document.querySelector('main');
 const connection = document.querySelector('#connection');
 
-/** The parts of the current view, by the names of their events. */
+/** The parts of the current view, by the paths that they follow. */
 let parts;
 let stream;
+let refreshTimer;
 
 function show() {
-  const [path, query] = location.hash.slice(2).split('?');
-  const [name, id] = path.split('/');
-  const view = name === 'tasks' && id ? task : VIEWS.get(name) ?? (() => [el('h1', 'There is no such page')]);
-  parts = new Map([['health', { path: '/v1/health', element: connection, render: healthBadge }]]);
-  main.replaceChildren(el('div', view({ id, query: new URLSearchParams(query), live })));
+  // Without a group's name, #/groups is the earlier address of the replication.
+  const moved = location.hash.replace(/^#\/groups\/?$/, '#/replication').replace(/^#\/groups\b/, '#/task-groups');
+  if (moved !== location.hash) history.replaceState(null, '', moved);
+  const [, name = '', id, query] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
+  const { all, one } = Object.values(SECTIONS).flat().find(it => it.name === name) ?? {};
+  const view = (id && one) || all || (() => [el('h1', 'There is no such page')]);
+  parts = new Map([['/v1/health', [{ element: connection, render: healthBadge, renderProblem: problem }]]]);
+  main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
   document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
   connect();
 }
 
-function live(path, render, renderProblem = message => el('p.card', badge(message, 'bad'))) {
+function decode(text = '') {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+const problem = message => el('p.card', badge(message, 'bad'));
+
+function live(path, render, renderProblem = problem) {
   const element = el('div', el('p.quiet', 'Loading…'));
-  parts.set('abcdef'[parts.size], { path, element, render, renderProblem });
+  parts.set(path, [...parts.get(path) ?? [], { element, render, renderProblem }]);
   return element;
 }
 
 const healthBadge = ({ status, peer }) =>
-  status === 'ok' ? badge(`live from ${peer}`, 'good') : badge(`${peer} is ${status}; its data may be old`, 'warn');
+  status === 'ok' ? badge(['live from ', el('span', peer)], 'good') : badge(`${peer} is ${status}; its data may be old`, 'warn');
 
 /** Follows the parts of the view. A hidden tab has no stream, because browsers allow only a few. */
 async function connect() {
   stream?.abort();
   stream = new AbortController();
   const { signal } = stream;
-  const paths = new URLSearchParams([...parts].map(([name, part]) => [name, part.path]));
+  const paths = new URLSearchParams([...parts.keys()].map((path, i) => [EVENT_NAMES[i], path]));
+  const onEvent = (name, answer) => signal.aborted || parts.get(paths.get(name))?.forEach(part => update(part, answer));
   while (!signal.aborted && !document.hidden) {
-    const failure = await readEvents(`/v1/live?${paths}`, signal, update).catch(error => error);
+    const failure = await readEvents(`/v1/live?${paths}`, signal, onEvent).catch(error => error);
     if (signal.aborted) return;
     if (failure?.status === 401) return askForToken();
     document.body.classList.add('stale');
@@ -55,9 +98,13 @@ async function connect() {
   }
 }
 
-function update(name, { status, body, more }) {
-  const part = parts.get(name);
-  fill(part.element, status === 200 ? part.render(body, more) : part.renderProblem(body.message));
+function update(part, { status, body, more }) {
+  try {
+    fill(part.element, status === 200 ? part.render(body, more) : part.renderProblem(body.message));
+  } catch (failure) {
+    reportError(failure); // the other parts go on
+    fill(part.element, problem(`This part cannot be shown (${failure.message}). Reload the page.`));
+  }
   document.body.classList.remove('stale');
 }
 
@@ -79,5 +126,13 @@ addEventListener('hashchange', () => {
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
 });
+addEventListener('meshwrite', () => {
+  clearTimeout(refreshTimer); // many writes in a row cause one refresh
+  refreshTimer = setTimeout(connect, QUIET_MILLIS);
+});
+document.querySelector('#skip').onclick = () => main.focus();
 document.addEventListener('visibilitychange', connect);
+fill(document.querySelector('header nav'), Object.entries(SECTIONS).map(([title, views]) => el('div',
+  el('p', title),
+  views.filter(it => it.all).map(it => el('a', { href: `#/${it.name}` }, it.label)))));
 show();

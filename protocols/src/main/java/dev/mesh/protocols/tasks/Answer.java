@@ -3,12 +3,14 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -135,6 +137,9 @@ public sealed interface Answer {
     }
   }
 
+  /** The activity of the kinds of a {@link Call.GetActivity}, in the order of the call. */
+  record Activity(long call, List<KindActivity> kinds) implements Answer {}
+
   /** The ledger has applied all letters of the calling ledger up to this number. */
   record Delivered(long call, long lastLetter) implements Answer {}
 
@@ -157,6 +162,11 @@ public sealed interface Answer {
   record Preview(String id, String kind, int priority, Bytes payload) {}
 
   record FoundGroup(long call, TaskGroup group) implements Answer {}
+
+  /**
+   * Task groups by name. A group without tasks is forgotten, and only holds a place in the page.
+   */
+  record Groups(long call, Map<String, TaskGroup> groups) implements Answer {}
 
   /** The ledger has refused the call, and nothing has changed. */
   record Refused(long call, Reason reason, String message) implements Answer {}

@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -50,6 +51,9 @@ public final class TaskCodec {
   private static final int DELIVER = 18;
   private static final int READ_STEPS = 19;
   private static final int SEAL = 20;
+  private static final int LIST_GROUPS = 30;
+  private static final int LIST_HELD = 29;
+  private static final int GET_ACTIVITY = 31;
 
   private static final int TAKEN = 1;
   private static final int FOUND = 2;
@@ -63,6 +67,8 @@ public final class TaskCodec {
   private static final int DELIVERED = 10;
   private static final int HISTORY = 11;
   private static final int SEALED = 12;
+  private static final int GROUPS = 30;
+  private static final int ACTIVITY = 31;
 
   private TaskCodec() {}
 
@@ -83,6 +89,8 @@ public final class TaskCodec {
       QueryCodec.write(it.filter(), out.u8(LIST).i64(it.number()));
     } else if (call instanceof Call.GetCounts it) {
       out.u8(GET_COUNTS).i64(it.number()).text(it.after());
+    } else if (call instanceof Call.GetActivity it) {
+      out.u8(GET_ACTIVITY).i64(it.number()).texts(it.kinds());
     } else if (call instanceof Call.Deliver it) {
       it.letters().writeTo(out.u8(DELIVER).i64(it.number()));
     } else if (call instanceof Call.ListReady it) {
@@ -93,6 +101,10 @@ public final class TaskCodec {
       out.u8(GET_PAUSED).i64(it.number());
     } else if (call instanceof Call.GetGroup it) {
       out.u8(GET_GROUP).i64(it.number()).text(it.group()).i64(it.waitMillis());
+    } else if (call instanceof Call.ListGroups it) {
+      out.u8(LIST_GROUPS).i64(it.number()).text(it.prefix()).text(it.after()).i32(it.limit());
+    } else if (call instanceof Call.ListHeld it) {
+      out.u8(LIST_HELD).i64(it.number()).texts(it.sessions()).i32(it.limit());
     } else if (call instanceof Call.CancelGroup it) {
       out.u8(CANCEL_GROUP).i64(it.number()).text(it.group());
     } else if (call instanceof Call.Signal it) {
@@ -132,11 +144,14 @@ public final class TaskCodec {
       case LIST -> new Call.ListTasks(number, QueryCodec.readFilter(in));
       case LIST_READY -> QueryCodec.readListReady(number, in);
       case GET_COUNTS -> new Call.GetCounts(number, in.text());
+      case GET_ACTIVITY -> new Call.GetActivity(number, in.texts());
       case DELIVER -> new Call.Deliver(number, Letter.Batch.readFrom(in));
       case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
       case SEAL -> new Call.Seal(number);
       case GET_PAUSED -> new Call.GetPaused(number);
       case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
+      case LIST_GROUPS -> new Call.ListGroups(number, in.text(), in.text(), in.i32());
+      case LIST_HELD -> new Call.ListHeld(number, Set.copyOf(in.texts()), in.i32());
       case SIGNAL -> new Call.Signal(number, in.text(), in.text(), in.optionalText(), in.bytes());
       case READ_STEPS -> new Call.ReadSteps(number, in.text(), in.i64(), in.i32());
       case CLAIM ->
@@ -182,6 +197,8 @@ public final class TaskCodec {
           .list(it.held(), TaskCodec::write);
     } else if (answer instanceof Answer.Counted it) {
       QueryCodec.write(it, out.u8(COUNTED).i64(it.call()));
+    } else if (answer instanceof Answer.Activity it) {
+      out.u8(ACTIVITY).i64(it.call()).list(it.kinds(), KindActivity::writeTo);
     } else if (answer instanceof Answer.Delivered it) {
       out.u8(DELIVERED).i64(it.call()).i64(it.lastLetter());
     } else if (answer instanceof Answer.History it) {
@@ -192,6 +209,9 @@ public final class TaskCodec {
       out.u8(CLAIMED).i64(it.call()).list(it.tasks(), TaskCodec::write);
     } else if (answer instanceof Answer.FoundGroup it) {
       it.group().writeTo(out.u8(FOUND_GROUP).i64(it.call()));
+    } else if (answer instanceof Answer.Groups it) {
+      out.u8(GROUPS).i64(it.call());
+      out.list(it.groups().entrySet(), (one, to) -> one.getValue().writeTo(to.text(one.getKey())));
     } else if (answer instanceof Answer.Refused it) {
       out.u8(REFUSED).i64(it.call()).constant(it.reason()).text(it.message());
     } else if (answer instanceof Answer.Sealed it) {
@@ -215,15 +235,25 @@ public final class TaskCodec {
       case REFUSED -> new Answer.Refused(call, in.constant(Reason.values()), in.text());
       case CLAIMED -> new Answer.Claimed(call, in.list(TaskCodec::readAward));
       case FOUND_GROUP -> new Answer.FoundGroup(call, TaskGroup.readFrom(in));
+      case GROUPS -> new Answer.Groups(call, readGroups(in));
       case READY ->
           new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
       case COUNTED -> QueryCodec.readCounted(call, in);
+      case ACTIVITY -> new Answer.Activity(call, in.list(KindActivity::readFrom));
       case DELIVERED -> new Answer.Delivered(call, in.i64());
       case SEALED -> new Answer.Sealed(call);
       case PAUSED -> new Answer.Paused(call, in.texts());
       case HISTORY -> new Answer.History(call, in.list(Steps.Step::readFrom), in.flag());
       default -> throw unknown("answer", code);
     };
+  }
+
+  private static Map<String, TaskGroup> readGroups(BinaryReader in) {
+    Map<String, TaskGroup> groups = new HashMap<>();
+    for (int left = in.i32(); left > 0; left--) {
+      groups.put(in.text(), TaskGroup.readFrom(in));
+    }
+    return groups;
   }
 
   private static void write(Answer.Preview task, BinaryWriter out) {

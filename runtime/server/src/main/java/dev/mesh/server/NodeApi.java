@@ -1,6 +1,8 @@
 package dev.mesh.server;
 
 import dev.mesh.Mesh;
+import dev.mesh.alerts.Alerts;
+import dev.mesh.alerts.FailureReport;
 import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
@@ -11,6 +13,7 @@ import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.lock.Locks;
+import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
@@ -19,6 +22,7 @@ import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.status.Diagnoses;
 import dev.mesh.peer.status.PbftOverview;
+import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
@@ -30,6 +34,8 @@ import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.MeshTasks;
+import dev.mesh.task.calls.WorkLists;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
@@ -58,6 +64,7 @@ final class NodeApi implements MeshApi {
       new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
   private final CachedRead<Optional<TaskCounts>> counts =
       new CachedRead<>(MAX_DIAGNOSIS_AGE, System::nanoTime);
+  private final NodeAlerts alerts = new NodeAlerts(this);
 
   NodeApi(PeerServer node) {
     this.node = node;
@@ -242,6 +249,19 @@ final class NodeApi implements MeshApi {
   }
 
   @Override
+  public CompletionStage<Alerts> alerts() {
+    return tasks()
+        .flatMap(
+            it -> node.mesh().map(mesh -> alerts.alerts(it, ScheduleClient.get(mesh.system()))))
+        .orElseGet(MeshApi.super::alerts);
+  }
+
+  @Override
+  public Optional<CompletionStage<FailureReport>> failures() {
+    return tasks().map(alerts::failures);
+  }
+
+  @Override
   public Optional<RegistryApi> registry() {
     return node.mesh().filter(mesh -> state(mesh).directory().isFounded()).map(NodeRegistry::new);
   }
@@ -259,6 +279,20 @@ final class NodeApi implements MeshApi {
   @Override
   public Optional<Memory> memory(String namespace) {
     return node.mesh().map(mesh -> services(mesh).memory().namespace(namespace));
+  }
+
+  @Override
+  public Optional<CompletionStage<List<String>>> namespaces(
+      NamespaceSearch search, Consistency consistency) {
+    MemoryQuery.Namespaces query =
+        new MemoryQuery.Namespaces(
+            search.prefix(), search.except(), search.after(), search.limit());
+    return node.mesh().map(mesh -> services(mesh).memory().namespaces(query, consistency));
+  }
+
+  @Override
+  public Optional<WorkLists> workLists() {
+    return tasks().map(tasks -> ((MeshTasks) tasks).lists());
   }
 
   @Override

@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -130,12 +131,20 @@ public final class LedgerState {
     dependencies.opened(task.id());
     add(dependencies.await(task, task.spec().after().tasks()));
     groups.update(task, 0, group -> group.plusOpen(1));
+    countOpened(task);
   }
 
   void add(TaskRow given) {
     TaskRow task = markedIfOld(given);
     tasks.add(completed(Optional.empty(), task));
     kinds.add(task.kind(), task.record());
+  }
+
+  /** Records in the last hour of its kind that a task is new, or is open again. */
+  void countOpened(TaskRow task) {
+    if (entry.isStamped) {
+      kinds.hourOf(task.kind()).opened(entry.steady());
+    }
   }
 
   void replace(TaskRow before, TaskRow given) {
@@ -228,6 +237,11 @@ public final class LedgerState {
   /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
   public Optional<TaskGroup> group(String name) {
     return groups.get(name);
+  }
+
+  /** Returns the first task groups after a name. A forgotten group may be there, without tasks. */
+  public Map<String, TaskGroup> groups(String prefix, String after, int limit) {
+    return groups.page(prefix, after, limit);
   }
 
   /** Returns the paused kinds, in alphabetical order. */
