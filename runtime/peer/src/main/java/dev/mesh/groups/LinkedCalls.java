@@ -6,9 +6,13 @@ import dev.mesh.groups.calls.ReplyRoutes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
@@ -26,7 +30,15 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * peer. Runs on the event loop.
  */
 final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
+  /** Much longer than any call waits for its reply. */
+  private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(5);
+
   sealed interface Command {}
+
+  /**
+   * Forgets the peers that have made no call since the last sweep, such as those that have left.
+   */
+  record Sweep() implements Command {}
 
   /**
    * A call of one of this peer's routers.
@@ -53,9 +65,14 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
   private final ReplyRoutes<ActorRef<GroupCall.Reply>> routes =
       new ReplyRoutes<>(ThreadLocalRandom.current().nextLong());
   private final Map<PeerId, Caller> callers = new HashMap<>();
+  private final Set<PeerId> heardSinceSweep = new HashSet<>();
 
   static Behavior<Command> create(Streams streams, ReplicaProxy replicas) {
-    return Behaviors.setup(context -> new LinkedCalls(context, streams, replicas));
+    return Behaviors.withTimers(
+        timers -> {
+          timers.startTimerWithFixedDelay(new Sweep(), SWEEP_INTERVAL);
+          return Behaviors.setup(context -> new LinkedCalls(context, streams, replicas));
+        });
   }
 
   private LinkedCalls(ActorContext<Command> context, Streams streams, ReplicaProxy replicas) {
@@ -69,7 +86,18 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
     return newReceiveBuilder()
         .onMessage(Send.class, this::onSend)
         .onMessage(Received.class, this::onReceived)
+        .onMessage(Sweep.class, sweep -> onSweep())
         .build();
+  }
+
+  private Behavior<Command> onSweep() {
+    for (PeerId peer : List.copyOf(callers.keySet())) {
+      if (!heardSinceSweep.contains(peer)) {
+        callers.remove(peer).routers().values().forEach(getContext()::stop);
+      }
+    }
+    heardSinceSweep.clear();
+    return this;
   }
 
   private Behavior<Command> onSend(Send send) {
@@ -101,6 +129,7 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
 
   private ActorRef<GroupCall.Reply> replyTo(Received call) {
     PeerId peer = call.from();
+    heardSinceSweep.add(peer);
     long callerNumber = call.frame().caller();
     Caller caller = callers.get(peer);
     if (caller == null || caller.number() != callerNumber) {
