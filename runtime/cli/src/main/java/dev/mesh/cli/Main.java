@@ -1,11 +1,11 @@
 package dev.mesh.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.mesh.cli.client.Arguments;
+import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.Hints;
 import dev.mesh.cli.client.PlainText;
 import dev.mesh.cli.client.Terminal;
 import dev.mesh.cli.coordination.DecisionCommand;
@@ -19,12 +19,12 @@ import dev.mesh.cli.operations.BackupCommand;
 import dev.mesh.cli.operations.DoctorCommand;
 import dev.mesh.cli.operations.RestoreCommand;
 import dev.mesh.cli.operations.UpgradeCommand;
+import dev.mesh.cli.run.RunCommand;
 import dev.mesh.cli.security.KeysCommand;
 import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.task.CancelCommand;
 import dev.mesh.cli.task.PauseCommand;
 import dev.mesh.cli.task.RetryCommand;
-import dev.mesh.cli.task.RunCommand;
 import dev.mesh.cli.task.ScheduleCommand;
 import dev.mesh.cli.task.SignalCommand;
 import dev.mesh.cli.task.SubmitCommand;
@@ -122,9 +122,9 @@ public final class Main implements Runnable {
       System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "10");
       Preloading.start();
     }
-    PrintWriter err = new PrintWriter(System.err, true, UTF_8);
+    PrintWriter err = new ByteWriter(System.err);
     try {
-      System.exit(execute(new PrintWriter(System.out, true, UTF_8), err, Arguments.recover(args)));
+      System.exit(execute(new ByteWriter(System.out), err, Arguments.recover(args)));
     } catch (CliException e) {
       err.println("mesh: " + PlainText.of(e.getMessage()));
       System.exit(ExitCode.of(e));
@@ -167,16 +167,25 @@ public final class Main implements Runnable {
     CommandLine command = e.getCommandLine();
     PrintWriter err = command.getErr();
     Console.of(command.getCommandSpec()).report("mesh: " + e.getMessage());
-    CommandLine.UnmatchedArgumentException.printSuggestions(e, err);
+    if (command.getCommand() instanceof RunCommand
+        && e instanceof CommandLine.UnmatchedArgumentException
+        && !List.of(args).contains("--")) {
+      err.println("Put -- before the command, as in: ls | mesh run -- wc -l");
+    } else {
+      CommandLine.UnmatchedArgumentException.printSuggestions(e, err);
+    }
     err.println("Try '" + command.getCommandSpec().qualifiedName() + " --help'.");
     return ExitCode.WRONG_USAGE;
   }
 
   private static int reportFailure(
       Exception e, CommandLine command, CommandLine.ParseResult parseResult) {
-    boolean isForUsers = e instanceof CliException || e instanceof ClientException;
-    Console.of(command.getCommandSpec())
-        .report("mesh: " + (isForUsers ? e.getMessage() : Failures.describe(e)));
+    CommandSpec spec = command.getCommandSpec();
+    String message = e instanceof CliException ? e.getMessage() : Failures.describe(e);
+    if (e instanceof ClientException) {
+      message = Hints.withAddress(spec, e.getMessage());
+    }
+    Console.of(spec).report("mesh: " + message);
     return ExitCode.of(e);
   }
 

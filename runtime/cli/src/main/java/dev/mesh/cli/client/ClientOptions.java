@@ -49,6 +49,16 @@ public final class ClientOptions {
     return json;
   }
 
+  /** Returns the options that lead another command to the same mesh, each after a space. */
+  public String address() {
+    return Hints.address(command);
+  }
+
+  /** Adds the {@link #address} to the commands that a message of the mesh suggests. */
+  public String withAddress(String message) {
+    return Hints.withAddress(command, message);
+  }
+
   public Console console() {
     return Console.of(command);
   }
@@ -58,7 +68,7 @@ public final class ClientOptions {
    * given.
    */
   public void printMessage(JsonNode answer) {
-    print(answer, answer.path("message").asText());
+    print(answer, withAddress(answer.path("message").asText()));
   }
 
   /** Prints {@code object} if {@code --json} is given, and {@code text} otherwise. */

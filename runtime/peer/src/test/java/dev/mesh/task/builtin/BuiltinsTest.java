@@ -33,7 +33,7 @@ class BuiltinsTest {
   @TempDir private Path folder;
 
   BuiltinsTest() {
-    Builtins.register(handlers, settings("allow = [\"*\"]"), name -> memory);
+    Builtins.register(handlers, settings("allow = [\"*\"]"), name -> memory, run -> {});
   }
 
   private static TaskSettings settings(String exec) {
@@ -99,10 +99,14 @@ class BuiltinsTest {
 
   @Test
   void execRunsOnlyTheAllowedProgramsWithTheAllowedVariables() throws Exception {
-    Builtins.register(handlers, settings("allow = [env], environment = [PATH]"), name -> memory);
+    Builtins.register(
+        handlers, settings("allow = [env], environment = [PATH]"), name -> memory, run -> {});
 
     JsonNode result = Json.MAPPER.readTree(run("exec", "{\"command\": [\"env\"]}"));
-    assertEquals("PATH=" + System.getenv("PATH") + "\n", result.get("stdout").asText());
+    // Where /bin/sh is bash, that shell adds SHLVL.
+    assertEquals(
+        "PATH=" + System.getenv("PATH") + "\n",
+        result.get("stdout").asText().replace("SHLVL=0\n", ""));
     PermanentFailure refusal =
         assertThrows(
             PermanentFailure.class, () -> run("exec", "{\"command\": [\"/usr/bin/env\"]}"));
@@ -111,7 +115,8 @@ class BuiltinsTest {
 
   @Test
   void execKillsAProgramThatTakesTooLong() {
-    Builtins.register(handlers, settings("allow = [sleep], timeout = 100ms"), name -> memory);
+    Builtins.register(
+        handlers, settings("allow = [sleep], timeout = 100ms"), name -> memory, run -> {});
 
     PermanentFailure failure =
         assertThrows(
@@ -151,7 +156,7 @@ class BuiltinsTest {
         Json.MAPPER.readTree(
             run("exec", "{\"command\": [\"head\", \"-c\", \"200000\", \"/dev/zero\"]}"));
     int kept = result.get("stdout").asText().length();
-    assertTrue(kept > 0 && kept <= ExecKind.MAX_OUTPUT, "kept " + kept);
+    assertTrue(kept > 0 && kept <= ExecOutput.MAX_OUTPUT, "kept " + kept);
     assertTrue(result.get("truncated").asBoolean());
   }
 
@@ -192,12 +197,12 @@ class BuiltinsTest {
   @Test
   void offersExecOnlyIfItIsAllowed() {
     Handlers others = new Handlers(() -> {});
-    Builtins.register(others, settings(""), name -> memory);
+    Builtins.register(others, settings(""), name -> memory, run -> {});
     assertFalse(others.kinds().contains("exec"));
     assertTrue(handlers.kinds().contains("exec"));
   }
 
-  private record Context(String kind, String text) implements TaskContext {
+  record Context(String kind, String text) implements TaskContext {
     @Override
     public String id() {
       return "t1";
@@ -270,7 +275,8 @@ class BuiltinsTest {
     Builtins.register(
         handlers,
         TaskSettings.of(ConfigFactory.parseMap(secure).withFallback(ConfigFactory.load())),
-        name -> memory);
+        name -> memory,
+        run -> {});
 
     assertEquals(
         run("sha256", "x"), run("sha256", quoted(Files.copy(secret, open.resolve("copy")))));
