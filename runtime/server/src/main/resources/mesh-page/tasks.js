@@ -130,6 +130,6 @@ const COLUMNS = {
   Kind: it => it.kind,
   Submitted: it => ago(it.submitted),
   'Run time': it => it.started && (it.ended ? between(it.started, it.ended) : ['since ', time(it.started)]),
-  Peer: it => it.peer,
-  Note: it => headline(it.why ?? it.progress ?? (it.status === 'completed' ? '' : it.error)),
+  Note: it => headline(it.why ?? it.progress ?? (it.status === 'completed' ? '' : it.error))
+    || it.peer && el('span.quiet', `at ${it.peer}`),
 };
