@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
  * failed. So predecessors come before their successors, and children before their parents.
  */
 public final class RetryOrder {
-  /** The id of a task that a handler has started: the parent's id and a number. */
-  private static final Pattern CHILD = Pattern.compile("(.+):[0-9]+");
+  /** The id of a task that a handler has started: the parent's id, and a name or a number. */
+  private static final Pattern CHILD = Pattern.compile("(.+):[^:]+");
 
   private final Map<String, List<String>> neededBy = new HashMap<>();
   private final Map<String, Integer> needs = new HashMap<>();

@@ -26,6 +26,12 @@ class RetryOrderTest {
   }
 
   @Test
+  void putsANamedChildBeforeItsParent() {
+    Map<String, List<String>> failed = Map.of("order", List.of(), "order:mail", List.of());
+    assertEquals(List.of("order:mail", "order"), RetryOrder.of(new TreeMap<>(failed)));
+  }
+
+  @Test
   void ordersALongChainAgainstTheOrderOfItsIds() {
     Map<String, List<String>> failed = new TreeMap<>();
     IntStream.range(0, 20_000).forEach(i -> failed.put("t" + i, List.of("t" + (i + 1))));
