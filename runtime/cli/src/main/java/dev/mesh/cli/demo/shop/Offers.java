@@ -88,7 +88,7 @@ record Offers(RemoteMesh mesh, ShopData data) {
     Offer offer = MeshJson.read(approval.body().getBytes(UTF_8), Offer.class);
     steps.step("set-price", () -> data.setPrice(offer.article(), offer.cents()));
     Instant changed = steps.step("changed-at", Instant.class, Instant::now);
-    Task edit = ScriptedAgent.edit("catalogue/%s.md".formatted(offer.article()));
+    Task edit = ScriptedAgent.edit("catalogue/%s.txt".formatted(offer.article()));
     steps.step(
         "update-catalogue",
         () ->
