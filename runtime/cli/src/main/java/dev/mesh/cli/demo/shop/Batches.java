@@ -51,7 +51,8 @@ record Batches(RemoteMesh mesh, ShopData data, Duration beat) {
         Task.of("dispatch", new Dispatch(orders))
             .id(dispatch)
             .afterAny(orders.toArray(String[]::new)));
-    tasks.add(ScriptedAgent.edit("reports/" + group + ".txt").id("report-" + batch).after(dispatch));
+    tasks.add(
+        ScriptedAgent.edit("reports/" + group + ".txt").id("report-" + batch).after(dispatch));
     for (Task task : tasks) {
       mesh.submit(task.group(group).retries(3).deadline(start.plus(Shop.LIFETIME)));
     }
