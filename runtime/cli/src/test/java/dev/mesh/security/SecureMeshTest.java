@@ -184,6 +184,18 @@ class SecureMeshTest {
   }
 
   @Test
+  void onlyAnAdminListsTheNamespacesOfTheMesh() {
+    MeshClient worker = newClient("lister", "work");
+    worker.put("/v1/memory/meshes/a", json(""));
+
+    assertHas("meshes", worker.get("/v1/memory"));
+    for (String query : List.of("", "?prefix=mesh.tok", "?after=mesh.tokenr")) {
+      assertFalse(worker.get("/v1/memory" + query).toString().contains("mesh."), query);
+    }
+    assertHas("mesh.tokens", newClient("chief", "admin").get("/v1/memory?prefix=mesh."));
+  }
+
+  @Test
   void aReaderChangesNothing() {
     MeshClient reader = newClient("reader", "read");
 
