@@ -91,7 +91,7 @@ final class CoordinationViews extends Views {
     callTool("reserve_paths", "{'paths':['src/<api>/**']}");
     look("agents", "agents", "Swarm editors", "carla", "review:7", "src/<api>/** exclusive");
     assertFalse(client.get("/v1/agents").body().toString().contains("session"));
-    callTool("swarm_end", "{}");
+    callTool("swarm_end", "{'swarmId':'editors'}");
     join(mesh.tasks().cancel("review:7"));
   }
 

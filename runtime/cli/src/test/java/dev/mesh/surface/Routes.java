@@ -328,7 +328,6 @@ final class Routes {
     callTool("reserve_paths", "{'paths':['src']}");
     JsonNode page = peer.ok("GET /v1/agents?after=a");
     assertEquals("half", page.at("/swarms/0/agents/0/tasks/0/progress").asText());
-    callTool("swarm_end", "{}");
     unrecorded.ok("DELETE /v1/tasks/{id=a1}");
   }
 
