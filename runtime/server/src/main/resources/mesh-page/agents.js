@@ -22,8 +22,8 @@ const swarm = ({ swarm: name, agents: members, reservations }) => el('section', 
   el('h2', `Swarm ${name}`),
   table(members, 'No agent has a lease.', {
     Agent: it => it.name,
-    'Claimed tasks': it => orNone(it.tasks.map(claim)),
-    'Reserved paths': it => orNone(reservations.filter(({ agent }) => agent === it.name).map(reservation)),
+    Claims: it => orNone(it.tasks.map(claim)),
+    Reservations: it => orNone(reservations.filter(({ agent }) => agent === it.name).map(reservation)),
   }));
 
 const orNone = items => items.length > 0 ? lines(items) : el('span.quiet', 'none');
