@@ -5,61 +5,65 @@
 
 import { readEvents, useToken } from './api.js';
 import { badge, el, field, fill, form } from './dom.js';
-import * as agents from './agents.js';
-import * as decisions from './decisions.js';
-import * as groups from './groups.js';
-import * as locks from './locks.js';
-import * as memory from './memory.js';
-import * as metrics from './metrics.js';
-import * as overview from './overview.js';
-import * as peers from './peers.js';
-import * as replication from './replication.js';
-import * as schedules from './schedules.js';
-import * as tasks from './tasks.js';
 
-/** The navigation. `#/NAME` shows the view `all`, and `#/NAME/ID` shows the view `one`. */
+/** The navigation. `#/NAME` shows the view that is named like its `file`, and `#/NAME/ID` shows that file's view `one`. */
 const SECTIONS = {
   Work: [
-    { name: '', label: 'Overview', all: overview.overview },
-    { name: 'tasks', label: 'Tasks', all: tasks.tasks, one: tasks.task },
-    { name: 'task-groups', label: 'Groups', all: groups.groups, one: groups.group },
-    { name: 'schedules', label: 'Schedules', all: schedules.schedules, one: schedules.schedule },
+    { name: '', label: 'Overview', file: 'overview' },
+    { name: 'tasks', label: 'Tasks', file: 'tasks', one: 'task' },
+    { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group' },
+    { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule' },
   ],
   Coordination: [
-    { name: 'memory', label: 'Memory', all: memory.memory },
-    { name: 'agents', label: 'Agents', all: agents.agents },
-    { name: 'locks', label: 'Locks', all: locks.locks },
-    { name: 'decisions', label: 'Decisions', all: decisions.decisions },
+    { name: 'memory', label: 'Memory', file: 'memory' },
+    { name: 'agents', label: 'Agents', file: 'agents' },
+    { name: 'locks', label: 'Locks', file: 'locks' },
+    { name: 'decisions', label: 'Decisions', file: 'decisions' },
   ],
   Cluster: [
-    { name: 'peers', label: 'Peers', all: peers.peers },
-    { name: 'replication', label: 'Replication', all: replication.replication },
-    { name: 'metrics', label: 'Metrics', all: metrics.metrics },
+    { name: 'peers', label: 'Peers', file: 'peers' },
+    { name: 'replication', label: 'Replication', file: 'replication' },
+    { name: 'metrics', label: 'Metrics', file: 'metrics' },
   ],
 };
+const VIEWS = Object.values(SECTIONS).flat();
 const RECONNECT_MILLIS = 2000;
 const EVENT_NAMES = 'abcdefghij';
+const PRELOAD_MILLIS = 1000;
 const QUIET_MILLIS = 150;
 const main = document.querySelector('main');
 const connection = document.querySelector('#connection');
 
 /** The parts of the current view, by the paths that they follow. */
-let parts;
+let parts = new Map();
 let stream;
 let refreshTimer;
 
-function show() {
+async function show() {
   // Without a group's name, #/groups is the earlier address of the replication.
-  const moved = location.hash.replace(/^#\/groups\/?$/, '#/replication').replace(/^#\/groups\b/, '#/task-groups');
-  if (moved !== location.hash) history.replaceState(null, '', moved);
-  const [, name = '', id, query] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
-  const { all, one } = Object.values(SECTIONS).flat().find(it => it.name === name) ?? {};
-  const view = (id && one) || all || (() => [el('h1', 'There is no such page')]);
+  const address = location.hash.replace(/^#\/groups\/?$/, '#/replication').replace(/^#\/groups\b/, '#/task-groups');
+  if (address !== location.hash) history.replaceState(null, '', address);
+  const [, name = '', id, query] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(address) ?? [];
+  document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
+  main.replaceChildren();
+  const view = await load(name, id);
+  if (address !== location.hash) return;
   parts = new Map([['/v1/health', [{ element: connection, render: healthBadge, renderProblem: problem }]]]);
   main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
-  document.querySelectorAll('header a').forEach(link => link.ariaCurrent = link.hash === `#/${name}` ? 'page' : null);
   connect();
+}
+
+/** Loads the files of one view only, so that the first view does not wait for the others. */
+async function load(name, id) {
+  const { file, one } = VIEWS.find(it => it.name === name) ?? {};
+  if (!file) return () => el('h1', 'There is no such page');
+  try {
+    const module = await import(`./${file}.js`);
+    return (id && module[one]) || module[file];
+  } catch (failure) {
+    return () => [el('h1', 'This view cannot be loaded'), problem(`${failure.message}. Reload the page.`)];
+  }
 }
 
 function decode(text = '') {
@@ -88,7 +92,7 @@ async function connect() {
   const { signal } = stream;
   const paths = new URLSearchParams([...parts.keys()].map((path, i) => [EVENT_NAMES[i], path]));
   const onEvent = (name, answer) => signal.aborted || parts.get(paths.get(name))?.forEach(part => update(part, answer));
-  while (!signal.aborted && !document.hidden) {
+  while (parts.size > 0 && !signal.aborted && !document.hidden) {
     const failure = await readEvents(`/v1/live?${paths}`, signal, onEvent).catch(error => error);
     if (signal.aborted) return;
     if (failure?.status === 401) return askForToken();
@@ -134,5 +138,6 @@ document.querySelector('#skip').onclick = () => main.focus();
 document.addEventListener('visibilitychange', connect);
 fill(document.querySelector('header nav'), Object.entries(SECTIONS).map(([title, views]) => el('div',
   el('p', title),
-  views.filter(it => it.all).map(it => el('a', { href: `#/${it.name}` }, it.label)))));
+  views.map(it => el('a', { href: `#/${it.name}` }, it.label)))));
 show();
+setTimeout(() => VIEWS.forEach(it => load(it.name)), PRELOAD_MILLIS);
