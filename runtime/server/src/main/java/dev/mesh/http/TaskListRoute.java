@@ -18,6 +18,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The list of {@code GET /v1/tasks}: reads the search from the query, and writes a page. */
 final class TaskListRoute {
@@ -35,6 +36,11 @@ final class TaskListRoute {
           "ids");
 
   private TaskListRoute() {}
+
+  /** Returns the names of the list's query parameters, and one more name. */
+  static String[] parametersWith(String other) {
+    return Stream.concat(PARAMETERS.stream(), Stream.of(other)).toArray(String[]::new);
+  }
 
   static TaskSearch read(Call call, Instant now) {
     Json.refuseUnknownParameters(call.query(), PARAMETERS);

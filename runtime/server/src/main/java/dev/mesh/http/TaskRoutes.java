@@ -52,18 +52,7 @@ final class TaskRoutes {
         Route.get(
                 "/v1/tasks",
                 call -> call.query().containsKey("ids") ? readSeveral(call) : list(call))
-            .taking(
-                "status",
-                "kind",
-                "group",
-                "idPrefix",
-                "since",
-                "until",
-                "newestFirst",
-                "limit",
-                "after",
-                "ids",
-                "wait"),
+            .taking(TaskListRoute.parametersWith("wait")),
         Route.delete("/v1/tasks/{id}", call -> answer(tasks().cancel(id(call)))),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
         Route.post("/v1/tasks/{id}/retry", call -> answer(tasks().retry(id(call)))),
