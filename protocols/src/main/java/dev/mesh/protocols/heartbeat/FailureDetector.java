@@ -30,6 +30,7 @@ import java.util.TreeSet;
  * <ul>
  *   <li>which peers observe which: {@link ObserverRings};
  *   <li>who confirms a failure: {@link FailureQuorum};
+ *   <li>what an update changes: {@link HealthLearner};
  *   <li>which of two updates wins: {@link HealthUpdate};
  *   <li>how updates spread: {@link HealthBroadcasts};
  *   <li>how this peer refutes an accusation: {@link OwnIncarnation};
@@ -141,10 +142,10 @@ public final class FailureDetector {
   private final HealthBroadcasts broadcasts = new HealthBroadcasts();
   private final LinkStateTable links;
   private final OwnIncarnation own;
-  private final FalseAccusations accusations;
   private final ObservedPeers observed;
   private final StoppedPeers stopped;
   private final FailureQuorum quorum;
+  private final HealthLearner learner;
   private final List<Effect> effects = new ArrayList<>();
   private ObserverRings rings = ObserverRings.NONE;
   private long intervalStartNanos;
@@ -161,10 +162,11 @@ public final class FailureDetector {
     this.intervalNanos = settings.interval().toNanos();
     this.timeoutNanos = settings.timeout().toNanos();
     this.pauses = new PauseDetector(settings.tick().toNanos(), intervalNanos);
-    this.accusations = new FalseAccusations(timeoutNanos);
     this.observed = new ObservedPeers(timeoutNanos / 2);
     this.stopped = new StoppedPeers(timeoutNanos / 2);
     this.quorum = new FailureQuorum(self, timeoutNanos, own, localHealth, broadcasts, observed);
+    this.learner =
+        new HealthLearner(self, timeoutNanos, own, localHealth, broadcasts, observed, effects);
   }
 
   public List<Effect> handle(Input input) {
@@ -178,7 +180,7 @@ public final class FailureDetector {
     } else if (input instanceof Input.PeersStopped it) {
       stopped.update(it.peers(), now);
     } else if (input instanceof Input.PeerKnown it) {
-      meet(it.peer(), Incarnation.first(it.life()), now);
+      learner.meet(it.peer(), Incarnation.first(it.life()), now);
     } else if (input instanceof Input.Received it) {
       receive(it.message(), now);
     } else if (input instanceof Input.ProbeHeard it) {
@@ -256,7 +258,7 @@ public final class FailureDetector {
     broadcasts.updatePeers(latest, retransmissions);
     links.updatePeers(latest, retransmissions);
     observed.updatePeers(latest.subjectsOf(self), now);
-    accusations.retainAccusers(observed.ids());
+    learner.updatePeers(latest);
     reportLinks(now);
   }
 
@@ -310,7 +312,8 @@ public final class FailureDetector {
     Optional<HealthUpdate> known = broadcasts.latest(id);
     boolean isSilent = known.isPresent() && quorum.isSilent(peer, now);
     if (isSilent && known.get().health() == Health.UP) {
-      learn(new HealthUpdate(id, known.get().incarnation(), Health.SUSPECT, self), true, now);
+      learner.learn(
+          new HealthUpdate(id, known.get().incarnation(), Health.SUSPECT, self), true, now);
     }
     boolean pingAgain = peer.owesAnswer() && peer.silenceNanos(now) < 2 * timeoutNanos;
     if (pingNow || pingAgain) {
@@ -318,7 +321,7 @@ public final class FailureDetector {
       send(id, new Heartbeat.Ping(self, own.current(), now, broadcasts.takeFor(id), links.take()));
       if (isSilent && broadcasts.is(id, Health.SUSPECT)) {
         if (quorum.confirm(id, self, now)) {
-          declareFailed(id, now);
+          learner.declareFailed(id, now);
         }
         effects.addAll(quorum.askOthersAbout(id));
       }
@@ -332,7 +335,7 @@ public final class FailureDetector {
     if (from.equals(self) || fault.isPresent()) {
       return;
     }
-    meet(from, message.incarnation(), now);
+    learner.meet(from, message.incarnation(), now);
     Optional<HealthUpdate> sender = broadcasts.latest(from);
     if (sender.isPresent() && message.incarnation().life() < sender.get().incarnation().life()) {
       return; // sent before the sender's latest restart
@@ -349,9 +352,9 @@ public final class FailureDetector {
     }
     message.links().forEach(links::receive);
     message.updates().forEach(broadcasts::correct);
-    message.updates().forEach(update -> learn(update, true, now));
+    message.updates().forEach(update -> learner.learn(update, true, now));
     if (peer != null && pauses.hasRecovered()) { // after a pause, accusations are justified
-      message.updates().forEach(update -> recordAccusation(from, update, now));
+      message.updates().forEach(update -> learner.recordAccusation(from, update, now));
     }
     answer(message, peer, now);
   }
@@ -375,82 +378,11 @@ public final class FailureDetector {
       quorum.answer(it, now).ifPresent(effects::add);
     } else if (message instanceof Heartbeat.Confirmation it) {
       if (quorum.count(it, now)) {
-        declareFailed(it.suspect(), now);
+        learner.declareFailed(it.suspect(), now);
       }
     } else {
       throw new IllegalArgumentException("unknown message " + message);
     }
-  }
-
-  /** Learns from a peer itself, or from discovery, that the peer is in this incarnation. */
-  private void meet(PeerId peer, Incarnation incarnation, long now) {
-    boolean isKnown = broadcasts.latest(peer).isPresent();
-    if (isKnown || observed.get(peer) != null) {
-      learn(new HealthUpdate(peer, incarnation, Health.UP, peer), isKnown, now);
-    }
-  }
-
-  /** Applies an update. This is the only place where the known health of a peer changes. */
-  private void learn(HealthUpdate update, boolean broadcast, long now) {
-    PeerId id = update.peer();
-    if (id.equals(self)) {
-      refute(update);
-      return;
-    }
-    Optional<HealthUpdate> before = broadcasts.latest(id);
-    if (!rings.contains(id) || before.filter(it -> !update.overrides(it)).isPresent()) {
-      return;
-    }
-    broadcasts.put(update);
-    if (broadcast) {
-      broadcasts.broadcast(id);
-    }
-    ObservedPeer peer = observed.get(id);
-    if (peer != null && update.health() == Health.UP) {
-      peer.markAlive(now);
-    }
-    if (peer != null && before.filter(update::isOfLaterLife).isPresent()) {
-      peer.awaitFirstMessage();
-    }
-    boolean isOwnFinding = peer != null && update.by().equals(self);
-    Set<PeerId> confirmedBy = isOwnFinding ? peer.confirmedBy() : Set.of();
-    effects.addAll(HealthChanges.effectsOf(before, update, confirmedBy));
-    effects.addAll(accusations.findRefuted(id, update.incarnation(), rings, now));
-    if (peer != null && before.filter(update::isSuspicionOfSameIncarnation).isEmpty()) {
-      peer.clearConfirmations();
-    }
-  }
-
-  /** Remembers an accusation, and checks whether the accused peer has already refuted it. */
-  private void recordAccusation(PeerId accuser, HealthUpdate update, long now) {
-    PeerId accused = update.peer();
-    ObservedPeer peer = observed.get(accused);
-    boolean isShared = peer != null && peer.silenceNanos(now) >= timeoutNanos;
-    accusations.add(accuser, update, isShared);
-    Optional<Incarnation> latest =
-        accused.equals(self)
-            ? Optional.of(own.current())
-            : broadcasts.latest(accused).map(HealthUpdate::incarnation);
-    latest.ifPresent(it -> effects.addAll(accusations.findRefuted(accused, it, rings, now)));
-  }
-
-  /** Refutes an accusation against this peer by raising its incarnation. */
-  private void refute(HealthUpdate accusation) {
-    if (!own.isAccusedBy(accusation)) {
-      return;
-    }
-    boolean isRefutedNow = own.refute(accusation);
-    if (isRefutedNow) {
-      broadcasts.put(new HealthUpdate(self, own.current(), Health.UP, self));
-      broadcasts.broadcast(self);
-      localHealth.worsen();
-    }
-    own.effectOf(accusation, isRefutedNow).ifPresent(effects::add);
-  }
-
-  private void declareFailed(PeerId suspect, long now) {
-    Incarnation suspected = broadcasts.latest(suspect).orElseThrow().incarnation();
-    learn(new HealthUpdate(suspect, suspected, Health.FAILED, self), true, now);
   }
 
   private void send(PeerId to, Heartbeat message) {
