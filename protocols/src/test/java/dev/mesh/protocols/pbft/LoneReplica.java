@@ -81,4 +81,16 @@ final class LoneReplica {
       }
     }
   }
+
+  /** Makes this backup prepared for batch A at sequence number 1 of view 0. */
+  void prepareA() {
+    from(0, Messages.prePrepare(0, 1, Messages.A));
+    votesFrom(Messages.vote(Phase.PREPARE, 0, 1, Messages.A), 1);
+  }
+
+  /** Lets replicas 1 and 2, which are f + 1, ask for the view. */
+  void othersWant(long view) {
+    from(1, Messages.wants(view));
+    from(2, Messages.wants(view));
+  }
 }
