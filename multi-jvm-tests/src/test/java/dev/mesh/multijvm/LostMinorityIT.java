@@ -1,13 +1,9 @@
 package dev.mesh.multijvm;
 
-import static org.awaitility.Awaitility.await;
-
 import dev.mesh.multijvm.support.IsolatedRun;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.VirtualNetwork;
-import dev.mesh.testkit.TestClient;
-import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +30,8 @@ class LostMinorityIT {
   /** The part of the test that runs in its own network. */
   static final class Cut {
     private static final Logger LOG = LoggerFactory.getLogger(Cut.class);
-    private static final int MAJORITY = 3;
+    private static final List<Integer> MAJORITY = List.of(0, 1, 2);
+    private static final List<Integer> MINORITY = List.of(3, 4);
     private static final int PEERS = 5;
 
     /** Enough tasks for every ledger to have some. */
@@ -52,24 +49,17 @@ class LostMinorityIT {
     /** Runs the test, and exits with a code other than 0 if it fails. */
     public static void main(String[] args) {
       IsolatedRun.runAndExit(
-          () -> {
-            try (VirtualNetwork network = VirtualNetwork.of(PEERS);
-                TestMesh mesh =
-                    TestMesh.onHosts("LostMinorityIT", Path.of(args[0]), network.hosts(), PEERS)) {
-              long start = System.nanoTime();
-              mesh.startAll();
-              log("all peers are healthy", start);
-              new Cut(network, mesh).run();
-            }
-          });
+          PEERS,
+          hosts -> TestMesh.onHosts("LostMinorityIT", Path.of(args[0]), hosts, PEERS),
+          (network, mesh) -> new Cut(network, mesh).run());
     }
 
     private void run() {
       runTasks("before the cut");
-      forEachLink(network::cut);
+      network.cut(MAJORITY, MINORITY);
       runTasks("after the cut");
       runTasks("later");
-      forEachLink(network::heal);
+      network.heal(MAJORITY, MINORITY);
       long healed = System.nanoTime();
       mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
       log("all peers are healthy again", healed);
@@ -80,10 +70,7 @@ class LostMinorityIT {
       long start = System.nanoTime();
       for (int task = 0; task < TASKS; task++) {
         String id = "t" + ids.size();
-        TestClient client = mesh.peer(task % MAJORITY).client();
-        await("a task is accepted " + when)
-            .atMost(TestPeer.TIMEOUT)
-            .until(() -> client.submit(TestClient.task(id, "echo", "x")).status() / 100 == 2);
+        TaskChecks.awaitAccepted(mesh.peer(task % MAJORITY.size()).client(), id);
         ids.add(id);
       }
       log(TASKS + " tasks accepted " + when, start);
@@ -93,20 +80,6 @@ class LostMinorityIT {
 
     private static void log(String what, long start) {
       LOG.info("{}: {} ms", what, (System.nanoTime() - start) / 1_000_000);
-    }
-
-    private void forEachLink(Direction action) {
-      for (int one = 0; one < MAJORITY; one++) {
-        for (int other = MAJORITY; other < PEERS; other++) {
-          action.between(one, other);
-          action.between(other, one);
-        }
-      }
-    }
-
-    /** An action on one direction between two hosts. */
-    private interface Direction {
-      void between(int from, int to);
     }
   }
 }

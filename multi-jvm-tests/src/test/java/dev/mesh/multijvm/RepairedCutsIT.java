@@ -7,7 +7,6 @@ import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.VirtualNetwork;
 import dev.mesh.testkit.PeerProcess;
-import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,14 +59,9 @@ class RepairedCutsIT {
     /** Runs the test, and exits with a code other than 0 if it fails. */
     public static void main(String[] args) {
       IsolatedRun.runAndExit(
-          () -> {
-            try (VirtualNetwork network = VirtualNetwork.of(PEERS);
-                TestMesh mesh =
-                    TestMesh.withFastDetection("RepairedCutsIT", Path.of(args[0]), network.hosts())
-                        .startAll()) {
-              new Cuts(network, mesh).run();
-            }
-          });
+          PEERS,
+          hosts -> TestMesh.withFastDetection("RepairedCutsIT", Path.of(args[0]), hosts),
+          (network, mesh) -> new Cuts(network, mesh).run());
     }
 
     private void run() {
@@ -113,11 +107,7 @@ class RepairedCutsIT {
     /** Returns when the peer was healthy and has accepted a task, by {@link System#nanoTime}. */
     private static long awaitWrite(PeerProcess peer, String id) {
       peer.awaitHealth("ok");
-      await("a write through " + peer.name())
-          .atMost(TestPeer.TIMEOUT)
-          .pollDelay(Duration.ZERO)
-          .pollInterval(POLL_INTERVAL)
-          .until(() -> peer.client().submit(TestClient.task(id, "echo", "x")).status() / 100 == 2);
+      TaskChecks.awaitAccepted(peer.client(), id);
       return System.nanoTime();
     }
 

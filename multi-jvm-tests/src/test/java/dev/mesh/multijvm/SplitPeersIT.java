@@ -44,7 +44,6 @@ class SplitPeersIT {
   /** The part of the test that runs in its own network. */
   static final class Split {
     private static final Logger LOG = LoggerFactory.getLogger(Split.class);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Duration SETTLED = Duration.ofSeconds(3);
     private static final int PEERS = 4;
     private static final int FLAPS = 10;
@@ -65,14 +64,9 @@ class SplitPeersIT {
     /** Runs the test, and exits with a code other than 0 if it fails. */
     public static void main(String[] args) {
       IsolatedRun.runAndExit(
-          () -> {
-            try (VirtualNetwork network = VirtualNetwork.of(PEERS);
-                TestMesh mesh =
-                    TestMesh.withFastDetection("SplitPeersIT", Path.of(args[0]), network.hosts())
-                        .startAll()) {
-              new Split(network, mesh).run();
-            }
-          });
+          PEERS,
+          hosts -> TestMesh.withFastDetection("SplitPeersIT", Path.of(args[0]), hosts),
+          (network, mesh) -> new Split(network, mesh).run());
     }
 
     private void run() {
@@ -94,7 +88,7 @@ class SplitPeersIT {
       int isolated = peerWithTasks();
       List<Integer> majority =
           IntStream.range(0, PEERS).filter(peer -> peer != isolated).boxed().toList();
-      cut(majority, List.of(isolated));
+      network.cut(majority, List.of(isolated));
       awaitReadOnly(isolated);
       assertTrue(
           staleReads(isolated) > 0, "the isolated peer must answer reads from its own replica");
@@ -102,7 +96,7 @@ class SplitPeersIT {
       await("a read at the majority that is not stale")
           .atMost(TestPeer.TIMEOUT)
           .until(() -> !client(0).task(ids.get(ids.size() - 1)).stale());
-      heal(majority, List.of(isolated));
+      network.heal(majority, List.of(isolated));
       awaitWritable(isolated);
     }
 
@@ -147,11 +141,11 @@ class SplitPeersIT {
       }
       List<Integer> left = List.of(0, 1);
       List<Integer> right = List.of(2, 3);
-      cut(left, right);
+      network.cut(left, right);
       for (int peer = 0; peer < PEERS; peer++) {
         awaitReadOnly(peer);
       }
-      heal(left, right);
+      network.heal(left, right);
       for (int peer = 0; peer < PEERS; peer++) {
         awaitWritable(peer);
       }
@@ -163,9 +157,9 @@ class SplitPeersIT {
      */
     private void flapOneLink() {
       for (int flap = 0; flap < FLAPS; flap++) {
-        cut(List.of(1), List.of(2));
+        network.cut(List.of(1), List.of(2));
         submitThrough(0);
-        heal(List.of(1), List.of(2));
+        network.heal(List.of(1), List.of(2));
         submitThrough(0);
       }
       for (int peer = 0; peer < PEERS; peer++) {
@@ -197,10 +191,7 @@ class SplitPeersIT {
 
     private void submitThrough(int peer) {
       String id = "t" + ids.size();
-      await("a write through " + mesh.peer(peer).name())
-          .atMost(TestPeer.TIMEOUT)
-          .pollInterval(POLL_INTERVAL)
-          .until(() -> client(peer).submit(TestClient.task(id, "echo", "x")).status() / 100 == 2);
+      TaskChecks.awaitAccepted(client(peer), id);
       ids.add(id);
     }
 
@@ -227,28 +218,6 @@ class SplitPeersIT {
       List<JsonNode> hosted =
           client(peer).get("/v1/status").body().path("shards").findValues("hash");
       return hosted.stream().filter(shards -> shards.asInt() > 0).count() == PEERS;
-    }
-
-    private void cut(List<Integer> some, List<Integer> others) {
-      forEachPair(some, others, network::cut);
-    }
-
-    private void heal(List<Integer> some, List<Integer> others) {
-      forEachPair(some, others, network::heal);
-    }
-
-    private static void forEachPair(List<Integer> some, List<Integer> others, Direction action) {
-      for (int one : some) {
-        for (int other : others) {
-          action.between(one, other);
-          action.between(other, one);
-        }
-      }
-    }
-
-    /** An action on one direction between two hosts. */
-    private interface Direction {
-      void between(int from, int to);
     }
   }
 }

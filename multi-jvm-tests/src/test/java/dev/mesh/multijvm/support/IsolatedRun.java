@@ -7,6 +7,8 @@ import dev.mesh.testkit.ChildJvm;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,5 +51,22 @@ public final class IsolatedRun {
       LOG.error("This run failed", e);
     }
     System.exit(exitCode);
+  }
+
+  /**
+   * Starts a mesh with each peer at a host of its own, runs the test, and ends the process as
+   * {@link #runAndExit(Runnable)} does.
+   */
+  public static void runAndExit(
+      int peers,
+      Function<List<TestMesh.Host>, TestMesh> meshAt,
+      BiConsumer<VirtualNetwork, TestMesh> test) {
+    runAndExit(
+        () -> {
+          try (VirtualNetwork network = VirtualNetwork.of(peers);
+              TestMesh mesh = meshAt.apply(network.hosts())) {
+            test.accept(network, mesh.startAll());
+          }
+        });
   }
 }

@@ -26,6 +26,14 @@ public final class TaskChecks {
 
   private TaskChecks() {}
 
+  /** Submits an {@code echo} task with this id until the peer accepts it. */
+  public static void awaitAccepted(TestClient client, String id) {
+    await("task " + id + " is accepted")
+        .atMost(TestPeer.TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(() -> client.submit(TestClient.task(id, "echo", "x")).status() / 100 == 2);
+  }
+
   /** Waits until {@code client} reports all of these tasks as completed. */
   public static void awaitCompleted(TestClient client, Collection<String> ids) {
     awaitCompleted(() -> client, ids);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /**
  * A virtual network on a Linux machine. Each host is a network namespace, and a bridge connects
@@ -126,6 +127,26 @@ public final class VirtualNetwork implements AutoCloseable {
   /** Restores the direction from {@code from} to {@code to}. */
   public void heal(int from, int to) {
     setNeighbour(from, to, hardwareAddress(to));
+  }
+
+  /** Cuts both directions between each of {@code some} hosts and each of the {@code others}. */
+  public void cut(List<Integer> some, List<Integer> others) {
+    forEachDirection(some, others, this::cut);
+  }
+
+  /** Restores both directions between each of {@code some} hosts and each of the {@code others}. */
+  public void heal(List<Integer> some, List<Integer> others) {
+    forEachDirection(some, others, this::heal);
+  }
+
+  private static void forEachDirection(
+      List<Integer> some, List<Integer> others, BiConsumer<Integer, Integer> action) {
+    for (int one : some) {
+      for (int other : others) {
+        action.accept(one, other);
+        action.accept(other, one);
+      }
+    }
   }
 
   private void setNeighbour(int from, int to, String hardwareAddress) {
