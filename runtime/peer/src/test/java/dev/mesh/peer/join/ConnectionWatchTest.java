@@ -35,6 +35,8 @@ import org.apache.pekko.remote.RemoteWatcher;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import scala.Tuple2;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -42,6 +44,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * The name "right" still points to the IP address of "wrong", when "right" calls "caller". So the
  * caller's handshake is complete, and Pekko alone would keep the misdirected connections for ever.
  */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
 class ConnectionWatchTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration INTERVAL = Duration.ofMillis(100);
