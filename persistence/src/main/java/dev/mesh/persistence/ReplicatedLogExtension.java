@@ -81,7 +81,7 @@ public final class ReplicatedLogExtension implements Extension {
       return CompletableFuture.failedStage(
           new ReplicatedLogException(
               Reason.UNAVAILABLE,
-              "this peer's replicated groups have not recovered yet; try again later"));
+              "this peer's Raft groups have not recovered yet; try again later"));
     }
   }
 

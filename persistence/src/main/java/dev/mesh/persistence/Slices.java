@@ -63,7 +63,7 @@ public final class Slices {
   private static GroupId groupOfSlice(int slice, int groups) {
     if (groups < 1 || groups > COUNT) {
       throw new IllegalArgumentException(
-          "the number of groups is " + groups + "; give 1 to " + COUNT);
+          "the number of Raft groups is " + groups + "; give 1 to " + COUNT);
     }
     return new GroupId(1 + slice * groups / COUNT);
   }

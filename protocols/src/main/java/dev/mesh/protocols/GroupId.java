@@ -14,13 +14,19 @@ public record GroupId(int value) implements Comparable<GroupId> {
 
   public GroupId {
     if (value < 0 || value > 0xFFFF) {
-      throw new IllegalArgumentException("group id " + value + " is not in 0..65535");
+      throw new IllegalArgumentException(
+          "the number %d of a Raft group is not in 0..65535".formatted(value));
     }
   }
 
   @Override
   public int compareTo(GroupId other) {
     return Integer.compare(value, other.value);
+  }
+
+  /** Returns the name for messages, such as "Raft group 3". */
+  public String describe() {
+    return "Raft group " + value;
   }
 
   @Override

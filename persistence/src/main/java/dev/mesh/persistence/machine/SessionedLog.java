@@ -144,7 +144,8 @@ public final class SessionedLog implements ReplicatedLog {
                   && known.reason() == Reason.OUTCOME_UNKNOWN) {
                 throw new ReplicatedLogException(
                     Reason.UNAVAILABLE,
-                    group + " opened no session, so the command was not applied; try again");
+                    group.describe()
+                        + " opened no session, so the command was not applied; try again");
               }
               throw failure instanceof RuntimeException runtime
                   ? runtime

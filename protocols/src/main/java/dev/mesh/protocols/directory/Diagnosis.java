@@ -2,6 +2,7 @@ package dev.mesh.protocols.directory;
 
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.Quorum;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
@@ -180,9 +181,9 @@ public record Diagnosis(
       case LEAVING ->
           Optional.of(
               new Finding(
-                  "%s leaves the mesh and still holds %d groups"
-                      .formatted(peer, directory.groupsOf(peer).size()),
-                  "wait until other peers have copies of them"));
+                  "%s leaves the mesh and still holds %s"
+                      .formatted(peer, Plural.of(directory.groupsOf(peer).size(), "Raft group")),
+                  "wait until other peers have copies"));
     };
   }
 
@@ -233,7 +234,7 @@ public record Diagnosis(
             .formatted(names, names.matches("(.* )?-.*") ? "-- " : "", names));
   }
 
-  /** Returns, for example, "groups 0, 1 have" or "group 3 has". */
+  /** Returns, for example, "Raft groups 0, 1 have" or "Raft group 3 has". */
   private static String listed(List<GroupCheck> groups) {
     String numbers =
         groups.stream()
@@ -243,8 +244,8 @@ public record Diagnosis(
     String more =
         groups.size() > MAX_LISTED ? " and %d more".formatted(groups.size() - MAX_LISTED) : "";
     return groups.size() == 1
-        ? "group %s has".formatted(numbers)
-        : "groups %s%s have".formatted(numbers, more);
+        ? "Raft group %s has".formatted(numbers)
+        : "Raft groups %s%s have".formatted(numbers, more);
   }
 
   /**
@@ -264,7 +265,9 @@ public record Diagnosis(
       Directory directory, Map<PeerId, PeerCheck> answers, Collection<GroupCheck> groups) {
     int all = directory.peers().size();
     int left = answers.size() - 1;
-    if (!Quorum.isMajority(left, all)) {
+    if (all == 1) {
+      return Optional.of("it is the only peer");
+    } else if (!Quorum.isMajority(left, all)) {
       return Optional.of(
           "%d of %d peers would be left, and %d are needed"
               .formatted(left, all, Quorum.majority(all)));
@@ -280,12 +283,16 @@ public record Diagnosis(
     int left = group.upToDate().size() - 1;
     int voters = group.voters().size();
     if (group.leader().isEmpty()) {
-      return Optional.of("group %d has no leader".formatted(group.group().value()));
+      return Optional.of(group.group().describe() + " has no leader");
     }
     return Quorum.isMajority(left, voters)
         ? Optional.empty()
         : Optional.of(
-            "group %d would have %d of %d copies left, and needs %d"
-                .formatted(group.group().value(), left, voters, Quorum.majority(voters)));
+            "%s would have %d of %s left, and needs %d"
+                .formatted(
+                    group.group().describe(),
+                    left,
+                    Plural.of(voters, "copy", "copies"),
+                    Quorum.majority(voters)));
   }
 }

@@ -68,7 +68,7 @@ public record ForgetImpact(List<GroupId> incomplete, List<GroupId> empty) {
               + " no data");
     } else if (of(directory, forgotten).empty().contains(GroupId.META)) {
       return Optional.of(
-          "no peer besides %s holds group 0, the directory of the mesh; start a new mesh"
+          "no peer besides %s holds Raft group 0, the directory of the mesh; start a new mesh"
               .formatted(new TreeSet<>(forgotten)));
     }
     return Optional.empty();

@@ -39,7 +39,7 @@ public record LeaderLoad(long nowNanos, long busyNanos, Map<GroupId, Long> appli
       return Optional.empty();
     }
     String what =
-        "%s limits the rate of tasks: it leads ledger %s, and its thread for groups is %d%% busy"
+        "%s limits the rate of tasks: it leads ledger %s, and its thread for Raft groups is %d%% busy"
             .formatted(self, String.join(" and ", busy), Math.min(percent, 100));
     return Optional.of(new Finding(what, remedy(ledgers.size(), directory.peers().size())));
   }

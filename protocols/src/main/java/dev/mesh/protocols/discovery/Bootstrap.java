@@ -1,6 +1,7 @@
 package dev.mesh.protocols.discovery;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Plural;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -197,8 +198,8 @@ public final class Bootstrap {
     int missing = expect - found;
     return missing <= 0
         ? "agreeing with the others on the founders of the mesh"
-        : "waiting for %d more %s: expect = %d, found %d"
-            .formatted(missing, missing == 1 ? "peer" : "peers", expect, found);
+        : "waiting for %s: expect = %d, found %d"
+            .formatted(Plural.of(missing, "more peer"), expect, found);
   }
 
   private void receive(Announcement announcement) {
@@ -215,9 +216,9 @@ public final class Bootstrap {
         && announcement.expect() > 0
         && expect > 0) {
       warn(
-          ("peer %s expects %d founders and this peer %d, so they cannot found a mesh together;"
+          ("peer %s expects %s and this peer %d, so they cannot found a mesh together;"
                   + " start all founders with the same --expect")
-              .formatted(sender, announcement.expect(), expect));
+              .formatted(sender, Plural.of(announcement.expect(), "founder"), expect));
     }
   }
 

@@ -102,9 +102,8 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
     SortedSet<String> kinds = new TreeSet<>();
     bidders.forEach(bidder -> kinds.addAll(bidder.kinds()));
     List<String> named = kinds.stream().limit(MAX_NAMED).toList();
-    return "none of %d peers has a handler for kind '%s'; they have handlers for %s%s"
+    return "no peer has a handler for kind '%s'; the peers have handlers for %s%s"
         .formatted(
-            bidders.size(),
             kind,
             named.isEmpty() ? "nothing" : String.join(", ", named),
             kinds.size() > MAX_NAMED ? " and " + (kinds.size() - MAX_NAMED) + " more" : "");

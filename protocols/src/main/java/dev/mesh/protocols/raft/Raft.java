@@ -45,7 +45,7 @@ import java.util.Optional;
  * that a peer can hold many groups.
  */
 public final class Raft {
-  private static final String NOT_LEADER = "this peer does not lead the group";
+  private static final String NOT_LEADER = "this peer does not lead the Raft group";
 
   private final RaftState state;
   private final Commitment commitment;

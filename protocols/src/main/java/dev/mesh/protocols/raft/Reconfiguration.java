@@ -88,10 +88,10 @@ final class Reconfiguration {
               + " is not committed yet; try again");
     }
     if (!state.isVoter()) {
-      return Optional.of("this leader is being removed from the group; ask the next leader");
+      return Optional.of("this leader is being removed from the Raft group; ask the next leader");
     }
     if (next.voters().isEmpty()) {
-      return Optional.of("a group needs at least one voter");
+      return Optional.of("a Raft group needs at least one voter");
     }
     List<PeerId> added = minus(next.voters(), state.membership().voters());
     List<PeerId> removed = minus(state.membership().voters(), next.voters());

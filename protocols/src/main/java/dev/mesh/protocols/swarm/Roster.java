@@ -1,6 +1,7 @@
 package dev.mesh.protocols.swarm;
 
 import dev.mesh.protocols.Names;
+import dev.mesh.protocols.Plural;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,8 +30,12 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
     sessions = Collections.unmodifiableSortedMap(new TreeMap<>(sessions));
     if (maxAgents < Math.max(1, sessions.size()) || maxAgents > MAX_AGENTS) {
       throw new SwarmException(
-          "maxAgents %d does not fit a swarm of %d agents; choose %d to %d"
-              .formatted(maxAgents, sessions.size(), Math.max(1, sessions.size()), MAX_AGENTS));
+          "maxAgents %d does not fit a swarm of %s; choose %d to %d"
+              .formatted(
+                  maxAgents,
+                  Plural.of(sessions.size(), "agent"),
+                  Math.max(1, sessions.size()),
+                  MAX_AGENTS));
     }
   }
 
@@ -59,8 +64,8 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
     more.putIfAbsent(agent, session);
     if (more.size() > maxAgents) {
       throw new SwarmException(
-          "the swarm is full with %d agents; raise maxAgents with swarm_init, or wait until an agent's lease ends"
-              .formatted(maxAgents));
+          "the swarm is full with %s; raise maxAgents with swarm_init, or wait until an agent's lease ends"
+              .formatted(Plural.of(maxAgents, "agent")));
     }
     return new Roster(maxAgents, more);
   }

@@ -64,6 +64,12 @@ class DiagnosisTest {
   }
 
   @Test
+  void warnsAgainstStoppingTheOnlyPeer() {
+    states.keySet().retainAll(Set.of(A));
+    assertEquals(Optional.of("it is the only peer"), diagnosis().stopRisk());
+  }
+
+  @Test
   void reportsAMissingPeerAndWarnsAgainstStoppingAnother() {
     checks.remove(C);
     upToDate = Set.of(A, B);
@@ -71,7 +77,8 @@ class DiagnosisTest {
     assertEquals(Status.DEGRADED, diagnosis.status());
     assertTrue(text(diagnosis.problems()).contains("c does not answer"));
     assertTrue(text(diagnosis.problems()).contains("mesh leave c"));
-    assertTrue(text(diagnosis.problems()).contains("groups 0, 1 have too few complete copies"));
+    assertTrue(
+        text(diagnosis.problems()).contains("Raft groups 0, 1 have too few complete copies"));
     assertEquals(Optional.of("1 of 3 peers would be left, and 2 are needed"), diagnosis.stopRisk());
   }
 
@@ -87,7 +94,7 @@ class DiagnosisTest {
   @Test
   void reportsAGroupWithoutLeaderAndItsMissingPeers() {
     leader = Optional.empty();
-    assertTrue(text(diagnosis().problems()).contains("group 1 has no leader"));
+    assertTrue(text(diagnosis().problems()).contains("Raft group 1 has no leader"));
     assertTrue(text(diagnosis().problems()).contains("wait a few seconds for the election"));
     checks.remove(C);
     assertTrue(text(diagnosis().problems()).contains("remedy=start c]"));
@@ -100,7 +107,7 @@ class DiagnosisTest {
     unreadable = Set.of(B, C);
     leader = Optional.empty();
     String problems = text(diagnosis().problems());
-    assertTrue(problems.contains("group 1 has no majority of readable copies"), problems);
+    assertTrue(problems.contains("Raft group 1 has no majority of readable copies"), problems);
     assertTrue(problems.contains("stop b c; then at another peer: mesh forget b c"), problems);
     assertFalse(problems.contains("wait a few seconds for the election"), problems);
   }
@@ -109,7 +116,8 @@ class DiagnosisTest {
   void warnsAgainstStoppingAPeerWhileAReplicaCatchesUp() {
     upToDate = Set.of(A, B);
     assertEquals(
-        Optional.of("group 0 would have 1 of 3 copies left, and needs 2"), diagnosis().stopRisk());
+        Optional.of("Raft group 0 would have 1 of 3 copies left, and needs 2"),
+        diagnosis().stopRisk());
   }
 
   @Test
@@ -131,7 +139,7 @@ class DiagnosisTest {
     states.put(C, PeerStatus.LEAVING);
     String problems = text(diagnosis().problems());
     assertTrue(problems.contains("mesh drain --undo b"), problems);
-    assertTrue(problems.contains("c leaves the mesh and still holds 2 groups"), problems);
+    assertTrue(problems.contains("c leaves the mesh and still holds 2 Raft groups"), problems);
   }
 
   @Test

@@ -60,7 +60,7 @@ class ForgetImpactTest {
     assertTrue(
         ForgetImpact.refusalReason(elsewhere, A, Set.of(B, C), Set.of())
             .orElseThrow()
-            .contains("no peer besides [b, c] holds group 0"));
+            .contains("no peer besides [b, c] holds Raft group 0"));
   }
 
   private static void assertRefused(

@@ -28,7 +28,7 @@ class LeaderLoadTest {
   void namesTheBusyLeaderOfALedgerAndTheRemedy() {
     Finding finding = warning(6, 1, 90, LEDGER).orElseThrow();
     assertEquals(
-        "p0 limits the rate of tasks: it leads ledger 0, and its thread for groups is 90% busy",
+        "p0 limits the rate of tasks: it leads ledger 0, and its thread for Raft groups is 90% busy",
         finding.what());
     assertTrue(finding.remedy().startsWith("spread the tasks"), finding.remedy());
     assertTrue(warning(3, 4, 90, LEDGER).orElseThrow().remedy().startsWith("add peers, so"));

@@ -190,7 +190,7 @@ class PlacementTest {
     String kinds =
         Candidate.whyNone(List.of(peer("a", 1)), new Requirement("sing", Set.of(), Way.HASH));
     assertEquals(
-        "none of 1 peers has a handler for kind 'sing'; they have handlers for resize", kinds);
+        "no peer has a handler for kind 'sing'; the peers have handlers for resize", kinds);
     String capabilities = Candidate.whyNone(List.of(peer("a", 1, "gpu")), RESIZE);
     assertTrue(capabilities.endsWith("[gpu, ssd]; the best is a with 0.50"), capabilities);
   }

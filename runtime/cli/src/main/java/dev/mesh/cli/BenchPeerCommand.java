@@ -84,7 +84,7 @@ final class BenchPeerCommand extends UpCommand {
 
   @Option(
       names = "--lock-role",
-      description = "Serve locks only while the peer has this role in the lock group.")
+      description = "Serve locks only while the peer has this role in their Raft group.")
   private Role lockRole = Role.LEADER;
 
   @Override

@@ -21,13 +21,13 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "(transfer | add | remove | evidence)",
     description = {
-      "Change the members or the leader of a replication group. 'mesh status' shows the groups.",
+      "Change the members or the leader of a Raft group. 'mesh status' lists the Raft groups.",
       "The mesh keeps moving replicas and leaders to where its hash ring assigns them, so it will"
           + " undo a change that contradicts the ring."
     })
 final class ConsensusCommand implements Runnable {
   private static final String GROUP =
-      "Number of the group, or the name that an application gave it.";
+      "Number of the Raft group, or the name that an application gave it.";
   private static final String PEER = "Id of the peer.";
 
   @Spec private CommandSpec spec;
@@ -41,7 +41,7 @@ final class ConsensusCommand implements Runnable {
   @Command(
       name = "transfer",
       mixinStandardHelpOptions = true,
-      description = "Transfer a group's leadership to another of its voters.")
+      description = "Transfer a Raft group's leadership to another of its voters.")
   int transfer(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
@@ -52,7 +52,7 @@ final class ConsensusCommand implements Runnable {
   @Command(
       name = "add",
       mixinStandardHelpOptions = true,
-      description = "Make a peer a voter of a group, as soon as its log has caught up.")
+      description = "Make a peer a voter of a Raft group, as soon as its log has caught up.")
   int add(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
@@ -63,7 +63,7 @@ final class ConsensusCommand implements Runnable {
   @Command(
       name = "remove",
       mixinStandardHelpOptions = true,
-      description = "Remove a peer from a group.")
+      description = "Remove a peer from a Raft group.")
   int remove(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "When a majority of the peers is lost for good, continue without them. Name all lost peers at"
           + " once.",
-      "The last writes may be lost; the answer names the affected groups. A forgotten peer can only"
+      "The last writes may be lost; the answer names the affected Raft groups. A forgotten peer can only"
           + " return with a new, empty data folder."
     })
 final class ForgetCommand implements Runnable {

@@ -194,11 +194,10 @@ final class KvCommand implements Runnable {
       name = "usage",
       mixinStandardHelpOptions = true,
       description =
-          "Print how full the namespace's replication group is. The group may store other"
-              + " namespaces, too.")
+          "Print how full the namespace's Raft group is. It may store other" + " namespaces, too.")
   void usage(@Mixin ClientOptions mesh, @Mixin KvOptions memory) {
     JsonNode usage = mesh.client().get(memory.path() + "?usage=true");
-    Table table = new Table("group", "keys", "of", "bytes", "of");
+    Table table = new Table("Raft group", "keys", "of", "bytes", "of");
     table.row(
         usage.path("group").asText(),
         usage.path("keys").asText(),

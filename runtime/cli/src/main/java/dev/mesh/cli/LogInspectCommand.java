@@ -11,6 +11,7 @@ import dev.mesh.persistence.raftlog.LogInspector;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.raft.log.Entry;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,7 +41,7 @@ final class LogInspectCommand implements Callable<Integer> {
       description = "The peer's data folder.")
   private Path data;
 
-  @Option(names = "--group", paramLabel = "N", description = "Inspect only this group.")
+  @Option(names = "--group", paramLabel = "N", description = "Inspect only this Raft group.")
   private Integer group;
 
   @Option(names = "--entries", description = "Print the entries, one on each line.")
@@ -57,7 +58,7 @@ final class LogInspectCommand implements Callable<Integer> {
       names = "--limit",
       paramLabel = "N",
       defaultValue = "1000",
-      description = "With --entries: maximum number of entries for each group (1000).")
+      description = "With --entries: maximum number of entries for each Raft group (1000).")
   private int limit;
 
   @Option(
@@ -126,9 +127,11 @@ final class LogInspectCommand implements Callable<Integer> {
     entries.stream().limit(limit).forEach(entry -> printEntry(console, found.group(), entry));
     if (entries.size() > limit) {
       console.report(
-          "mesh: group %d has %d more entries; go on with --from %d, or raise --limit"
+          "mesh: %s has %s; go on with --from %d, or raise --limit"
               .formatted(
-                  found.group().value(), entries.size() - limit, entries.get(limit).index()));
+                  found.group().describe(),
+                  Plural.of(entries.size() - limit, "more entry", "more entries"),
+                  entries.get(limit).index()));
     }
   }
 

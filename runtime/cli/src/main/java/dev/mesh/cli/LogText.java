@@ -10,6 +10,7 @@ import dev.mesh.persistence.raftlog.LogInspector;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.raft.log.Entry;
 import dev.mesh.protocols.raft.log.EntryType;
 import dev.mesh.protocols.raft.log.Membership;
@@ -87,7 +88,9 @@ final class LogText {
             ? "  entries    -"
             : "  entries    %d to %d: %s"
                 .formatted(found.firstIndex(), found.lastIndex(), text(found.totals())));
-    lines.add("  on disk    %,d bytes in %d batches".formatted(found.bytes(), found.batches()));
+    lines.add(
+        "  on disk    %,d bytes in %s"
+            .formatted(found.bytes(), Plural.of(found.batches(), "batch", "batches")));
     lines.add(
         "  applied    "
             + (found.applied().isPresent() ? found.applied().getAsLong() : "cannot be read"));

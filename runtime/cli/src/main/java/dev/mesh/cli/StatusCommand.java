@@ -13,6 +13,7 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
+import dev.mesh.protocols.Plural;
 import dev.mesh.task.TaskCounts;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -111,8 +112,8 @@ final class StatusCommand implements Callable<Integer> {
       print(status, console);
       BacklogText.kinds(status.path("tasks")).forEach(console::print);
       printShards(status.path("shards"), console);
-      print(groups, "raft", List.of("leader", "term", "commit", "applied", "lag"), console);
-      print(groups, "pbft", List.of("primary", "view", "commit", "applied", "tolerates"), console);
+      print(groups, "Raft", List.of("leader", "term", "commit", "applied", "lag"), console);
+      print(groups, "pBFT", List.of("primary", "view", "commit", "applied", "tolerates"), console);
     }
     return EXIT_CODES.getOrDefault(diagnosis.path("verdict").asText(), ExitCode.NO_QUORUM);
   }
@@ -194,11 +195,13 @@ final class StatusCommand implements Callable<Integer> {
 
   private static void print(JsonNode all, String protocol, List<String> fields, Console console) {
     List<JsonNode> groups =
-        all.valueStream().filter(it -> it.path("protocol").asText().equals(protocol)).toList();
+        all.valueStream()
+            .filter(it -> it.path("protocol").asText().equalsIgnoreCase(protocol))
+            .toList();
     if (groups.isEmpty()) {
       return;
     }
-    Table table = new Table(cells("group", fields.stream(), "others"));
+    Table table = new Table(cells(protocol + " group", fields.stream(), "others"));
     for (JsonNode group : groups) {
       String name = nameOf(group, groups);
       table.row(
@@ -245,7 +248,7 @@ final class StatusCommand implements Callable<Integer> {
         .forEach(it -> counts.merge(it.path("build").asText("not reported"), 1, Integer::sum));
     List<String> builds = new ArrayList<>();
     counts.forEach(
-        (build, count) -> builds.add(build + " (" + count + (count == 1 ? " peer)" : " peers)")));
+        (build, count) -> builds.add("%s (%s)".formatted(build, Plural.of(count, "peer"))));
     console.print("builds  " + String.join(", ", builds));
   }
 

@@ -6,6 +6,7 @@ import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.peer.InspectionActor.Probe;
 import dev.mesh.peer.InspectionActor.Probed;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.discovery.Hello;
 import java.time.Duration;
 import java.util.List;
@@ -112,7 +113,8 @@ record SeedChecks(ActorSystem<?> system, String seed) {
     return Check.of(
         "expect",
         fits,
-        "%s expects %d founders, and this peer %d".formatted(seed, theirs.expect(), expect),
+        "%s expects %s, and this peer %d"
+            .formatted(seed, Plural.of(theirs.expect(), "founder"), expect),
         "give all founders the same --expect");
   }
 }

@@ -167,9 +167,9 @@ class MainTest extends CommandTest {
     List<String> lines = printed().lines().toList();
     assertEquals(
         List.of(
-            "group  leader  term  commit  applied  lag  others",
-            "3      a       2     12      11       5    b silent, c learner",
-            "words  -       -     -       -        -    b silent"),
+            "Raft group  leader  term  commit  applied  lag  others",
+            "3           a       2     12      11       5    b silent, c learner",
+            "words       -       -     -       -        -    b silent"),
         lines.subList(lines.size() - 3, lines.size()));
     mesh("status", "--json");
     JsonNode groups = json(printed()).path("groups");

@@ -132,7 +132,7 @@ class MeshNodeTest {
         .pollInterval(Duration.ofMillis(10))
         .until(() -> groups(consensus).get(1).leader(), Optional.of(follower)::equals);
     TestNode.assertHas(
-        "group-1 moves from " + follower,
+        "Raft group 1 moves from " + follower,
         peer.optimize().orElseThrow().toCompletableFuture().join());
   }
 

@@ -70,7 +70,7 @@ public record Backups(
 
   private CompletionStage<Manifest> begin(Directory directory, List<GroupOverview> overview) {
     if (overview.size() < directory.groups().size()) {
-      throw refusal("a group has just been created");
+      throw refusal("a Raft group has just been created");
     }
     Set<PeerId> sources = new LinkedHashSet<>(List.of(state.self()));
     String id = UUID.randomUUID().toString();
@@ -116,7 +116,7 @@ public record Backups(
             .toList();
     return Stream.concat(chosen.stream().filter(able::contains), able.stream())
         .findFirst()
-        .orElseThrow(() -> refusal("no replica of %s answers".formatted(group.group())));
+        .orElseThrow(() -> refusal("no replica of %s answers".formatted(group.group().describe())));
   }
 
   private CompletionStage<List<Manifest.StoreFile>> createCheckpoints(

@@ -145,7 +145,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
   public record LeaderChanged(GroupId group, long term, PeerId leader) implements What {
     @Override
     public String text() {
-      return leader + " leads " + group + " in term " + term;
+      return leader + " leads " + group.describe() + " in term " + term;
     }
   }
 

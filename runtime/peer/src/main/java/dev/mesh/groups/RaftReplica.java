@@ -222,7 +222,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         .tell(
             isLeader()
                 ? new GroupCall.LeaderStatus(status.withFollowers())
-                : admins.refusal("this peer does not lead " + parts.group()));
+                : admins.refusal("this peer does not lead " + parts.group().describe()));
     return this;
   }
 

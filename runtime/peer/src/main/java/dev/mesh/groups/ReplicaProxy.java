@@ -80,6 +80,6 @@ public final class ReplicaProxy {
 
   private static GroupCall.NotDone noReplica(GroupCall call) {
     return new GroupCall.NotDone(
-        false, Optional.empty(), "this peer has no working replica of " + call.group());
+        false, Optional.empty(), "this peer has no working replica of " + call.group().describe());
   }
 }

@@ -136,7 +136,7 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
     } catch (UnreadableCommandException e) {
       stopReplica(String.valueOf(e.getMessage()));
     } catch (MalformedException e) {
-      stopReplica("it cannot read the group's state (" + e.getMessage() + ")");
+      stopReplica("it cannot read the pBFT group's state (" + e.getMessage() + ")");
     }
   }
 

@@ -73,7 +73,7 @@ public final class PbftBackup {
     ReplicaSet group = ids.replicaSet(name);
     if (!stable.isProven(group, Limits.USUAL, signers)) {
       throw new IllegalArgumentException(
-          "fewer than %d replicas have signed its state of the group '%s'; use another backup"
+          "fewer than %d replicas have signed its state of the pBFT group '%s'; use another backup"
               .formatted(group.weakQuorum(), name));
     }
     return new Group(name, stable.sequence(), ClientTable.machineSnapshotOf(stable.content()));

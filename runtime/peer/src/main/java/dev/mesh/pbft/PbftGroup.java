@@ -120,7 +120,7 @@ public final class PbftGroup {
     } else if (!room.tryAcquire(bytes)) {
       return refuse(
           Reason.OVERLOADED,
-          "too many calls wait for the group '%s'; try again later".formatted(name));
+          "too many calls wait for the pBFT group '%s'; try again later".formatted(name));
     }
     OpenCalls.Call<Bytes> call = calls.open(service.settings.callTimeout(), PbftGroup::unanswered);
     actor.accept(new PbftActor.Propose(command, call));
@@ -133,7 +133,7 @@ public final class PbftGroup {
     if (answer.equals(ClientTable.UNREADABLE)) {
       throw new ReplicatedLogException(
           Reason.OUTCOME_UNKNOWN,
-          "replicas of the group '%s' cannot read the command, and others may have applied it; run the same build at all peers"
+          "replicas of the pBFT group '%s' cannot read the command, and others may have applied it; run the same build at all peers"
               .formatted(name));
     }
     return answer;
@@ -196,7 +196,7 @@ public final class PbftGroup {
           new Offence(
               Offence.Kind.FORGERY,
               from,
-              "in group '%s', %s".formatted(name, e.getMessage()),
+              "in pBFT group '%s', %s".formatted(name, e.getMessage()),
               bytes));
       throw e;
     }
@@ -205,7 +205,7 @@ public final class PbftGroup {
   void accuse(Equivocation proof) {
     Vote vote = proof.first().vote();
     String detail =
-        "in group '%s', two different votes of kind %s for number %d in view %d"
+        "in pBFT group '%s', two different votes of kind %s for number %d in view %d"
             .formatted(name, vote.phase(), vote.sequence(), vote.view());
     service.onOffence.accept(
         new Offence(Offence.Kind.EQUIVOCATION, proof.accused(), detail, proof.toBytes()));

@@ -172,7 +172,7 @@ public final class PbftService {
   public synchronized PbftGroup join(String name, ClientTable.Machine machine) {
     if (!Names.isValid(name, 100, "._-/") || groups.containsKey(name)) {
       throw new IllegalArgumentException(
-          "the group name '%s' is taken, or is not 1 to 100 letters, digits, '.', '_', '-' or '/'"
+          "the name '%s' of a pBFT group is taken, or is not 1 to 100 letters, digits, '.', '_', '-' or '/'"
               .formatted(name));
     }
     if (isReplica()) {

@@ -70,7 +70,7 @@ class ReplicaProxyTest {
       GroupCall.NotDone answer = admin.expectMessageClass(GroupCall.NotDone.class);
       assertFalse(answer.isLeader());
       assertEquals(Optional.empty(), answer.leader());
-      assertTrue(answer.why().contains("no working replica of group-7"), answer.why());
+      assertTrue(answer.why().contains("no working replica of Raft group 7"), answer.why());
     }
   }
 }

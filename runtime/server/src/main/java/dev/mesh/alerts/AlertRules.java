@@ -1,5 +1,6 @@
 package dev.mesh.alerts;
 
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.schedule.rules.LateSchedule;
@@ -105,8 +106,7 @@ public final class AlertRules {
   }
 
   private static String waiting(WaitingKind kind) {
-    long queued = kind.counts().states().queued();
-    return queued == 1 ? "1 task waits" : queued + " tasks wait";
+    return Plural.of(kind.counts().states().queued(), "task waits", "tasks wait");
   }
 
   private static String list(String kind, String status) {
@@ -175,11 +175,10 @@ public final class AlertRules {
     String kind = recent.get(0).kind();
     List<FailureGroup> groups = FailureGroup.allOf(recent);
     String what =
-        "%s%d %s of kind '%s' failed in the last %d minutes%s: %s"
+        "%s%s of kind '%s' failed in the last %d minutes%s: %s"
             .formatted(
                 sample.hasAllOf(kind) ? "" : "at least ",
-                recent.size(),
-                recent.size() == 1 ? "task" : "tasks",
+                Plural.of(recent.size(), "task"),
                 kind,
                 NEW_FAILURE.toMinutes(),
                 groups.size() == 1 ? "" : ", %d of them like this".formatted(groups.get(0).count()),

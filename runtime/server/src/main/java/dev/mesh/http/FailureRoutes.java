@@ -46,8 +46,7 @@ final class FailureRoutes {
     String id = call.path("id");
     if (!ID.matcher(id).matches()) {
       throw Problem.invalid(
-          "'%.60s' is not the id of a group of failures; take one from GET /v1/failures"
-              .formatted(id));
+          "'%.60s' is not the id of an error; take one from GET /v1/failures".formatted(id));
     }
     Optional<Matcher> cursor = call.parameter("after").map(FailureRoutes::cursor);
     long until =

@@ -52,7 +52,7 @@ public enum Metric {
   ELECTIONS(
       "consensus.leaderChanges",
       "mesh_leader_changes_total",
-      "How often a group of this peer got a new leader, or its leader a new term."),
+      "How often a Raft group of this peer got a new leader, or its leader a new term."),
 
   BYZANTINE_TOLERANCE(
       "consensus.byzantineTolerance",

@@ -34,7 +34,7 @@ import org.apache.pekko.cluster.Member;
 final class NodeConsensus implements ConsensusApi {
   private static final String PROTOCOL = "raft";
   private static final String MAY_MOVE_BACK =
-      "; the mesh will undo this if its ring assigns the group otherwise";
+      "; the mesh will undo this if its ring assigns the Raft group otherwise";
 
   private final GroupOperations operations;
   private final MajorityRecovery majorityRecovery;
@@ -116,15 +116,16 @@ final class NodeConsensus implements ConsensusApi {
         forgetting -> forgotten(peers, forgetting));
   }
 
+  private static String named(List<String> groups) {
+    return (groups.size() == 1 ? "Raft group " : "Raft groups ") + String.join(", ", groups);
+  }
+
   private static Forgotten forgotten(Set<String> peers, ForgetImpact forgetting) {
     List<String> incomplete = numbers(forgetting.incomplete());
     List<String> empty = numbers(forgetting.empty());
     String lostWrites =
-        incomplete.isEmpty()
-            ? ""
-            : "; the last writes may be lost in groups " + String.join(", ", incomplete);
-    String lostGroups =
-        empty.isEmpty() ? "" : "; all data is lost in groups " + String.join(", ", empty);
+        incomplete.isEmpty() ? "" : "; the last writes may be lost in " + named(incomplete);
+    String lostGroups = empty.isEmpty() ? "" : "; all data is lost in " + named(empty);
     return new Forgotten(
         incomplete,
         empty,
@@ -173,7 +174,7 @@ final class NodeConsensus implements ConsensusApi {
   }
 
   private static String words(GroupOperations.Change change) {
-    String sentence = change.peer() + " %s " + change.group();
+    String sentence = change.peer() + " %s " + change.group().describe();
     return switch (change.outcome()) {
       case VOTER -> sentence.formatted("is now a voter of") + MAY_MOVE_BACK;
       case LEARNER ->

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
 record NodeOperations(OperatorServices services, Optional<PbftService> pbft)
     implements OperationsApi {
   private static final String PBFT_REMEDY =
-      "; ask another replica, or choose the groups with --pbft";
+      "; ask another replica, or choose the pBFT groups with --pbft";
 
   static NodeOperations of(Mesh mesh, OperatorServices services) {
     return new NodeOperations(services, Peer.get(mesh.system()).pbft());

@@ -76,9 +76,9 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
             (done, failure) ->
                 failure == null
                     ? "the leadership of %s moves from %s to %s"
-                        .formatted(group.group(), group.leader().orElseThrow(), to)
+                        .formatted(group.group().describe(), group.leader().orElseThrow(), to)
                     : "the leadership of %s could not move to %s: %s"
-                        .formatted(group.group(), to, Failures.describe(failure)));
+                        .formatted(group.group().describe(), to, Failures.describe(failure)));
   }
 
   private PeerState state() {

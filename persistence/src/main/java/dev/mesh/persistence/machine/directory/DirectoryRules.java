@@ -75,12 +75,12 @@ final class DirectoryRules {
           ? done(now)
           : refused(
               now,
-              "the mesh was founded with %d sliced groups, not with %d"
+              "the mesh was founded with %d sliced Raft groups, not with %d"
                   .formatted(now.slicedGroups(), first.slicedGroups()));
     } else if (!isValidStart(first)) {
       return refused(
           now,
-          "a mesh cannot be founded with %d peers, %d sliced groups and the groups %s"
+          "a mesh cannot be founded with %d peers, %d sliced Raft groups and the groups %s"
               .formatted(first.peers().size(), first.slicedGroups(), first.groups().keySet()));
     }
     return done(
@@ -126,8 +126,8 @@ final class DirectoryRules {
     if (!now.groupsOf(peer).isEmpty()) {
       return refused(
           now,
-          "%s was replaced by another peer and is still being removed from %s"
-              .formatted(peer, now.groupsOf(peer)));
+          "%s was replaced by another peer and is still being removed from the Raft groups %s"
+              .formatted(peer, numbers(now.groupsOf(peer))));
     } else if (peers.size() >= MAX_PEERS) {
       return refused(
           now, "the mesh cannot have more than %d peers; remove one first".formatted(MAX_PEERS));
@@ -209,7 +209,10 @@ final class DirectoryRules {
     PeerId peer = remove.peer();
     List<GroupId> held = now.groupsOf(peer);
     if (!held.isEmpty()) {
-      return refused(now, "%s is still a member of %s; let it leave first".formatted(peer, held));
+      return refused(
+          now,
+          "%s is still a member of the Raft groups %s; let it leave first"
+              .formatted(peer, numbers(held)));
     } else if (!now.peers().containsKey(peer)) {
       return done(now);
     }
@@ -237,7 +240,7 @@ final class DirectoryRules {
   private static Outcome membersChanged(DirectoryCommand.MembersChanged change, Directory now) {
     GroupEntry known = now.groups().get(change.group());
     if (known == null) {
-      return refused(now, change.group() + " does not exist");
+      return refused(now, change.group().describe() + " does not exist");
     } else if (change.index() <= known.membersIndex()) {
       return done(now);
     }
@@ -252,21 +255,27 @@ final class DirectoryRules {
     } else if (!NAME.matcher(name).matches()) {
       return refused(
           now,
-          "the group name '%s' must be 1 to 100 letters, digits, '.', '_', '-' or '/'"
+          "the name '%s' of a Raft group must be 1 to 100 letters, digits, '.', '_', '-' or '/'"
               .formatted(name));
     } else if (now.groups().size() >= MAX_GROUPS) {
       return refused(
           now,
-          "the mesh cannot have more than %d groups; use an existing one".formatted(MAX_GROUPS));
+          "the mesh cannot have more than %d Raft groups; use an existing one"
+              .formatted(MAX_GROUPS));
     }
     GroupId group = new GroupId(now.groups().lastKey().value() + 1);
     List<PeerId> replicas = ReplicaPlacement.of(group, Ring.of(now.ringZones()));
     if (replicas.isEmpty()) {
       return refused(
-          now, "no peer can hold a new group because all peers are leaving; start another peer");
+          now,
+          "no peer can hold a new Raft group because all peers are leaving; start another peer");
     }
     GroupEntry entry = new GroupEntry(name, Membership.of(replicas), 0);
     return created(group, put(group, entry, now).directory());
+  }
+
+  private static List<Integer> numbers(List<GroupId> groups) {
+    return groups.stream().map(GroupId::value).toList();
   }
 
   private static Outcome created(GroupId group, Directory now) {

@@ -115,11 +115,11 @@ class DirectoryMachineTest {
   @Test
   void aMeshIsFoundedOnceWithAFixedNumberOfGroups() {
     assertRefused(new DirectoryCommand.Leave(A), "not founded");
-    assertRefused(new DirectoryCommand.FoundMesh(initial(0, A)), "0 sliced groups");
+    assertRefused(new DirectoryCommand.FoundMesh(initial(0, A)), "0 sliced Raft groups");
     assertDoneOnce(foundMesh(A, B, C));
     assertEquals(1, machine.directory().version());
     assertEquals(2, machine.directory().slicedGroups());
-    assertRefused(new DirectoryCommand.FoundMesh(initial(3, A, B, C)), "2 sliced groups");
+    assertRefused(new DirectoryCommand.FoundMesh(initial(3, A, B, C)), "2 sliced Raft groups");
   }
 
   @Test
@@ -200,7 +200,7 @@ class DirectoryMachineTest {
     assertEquals(PeerStatus.LEAVING, machine.directory().peers().get(B).state());
     assertRefused(new DirectoryCommand.Leave(A), "no other peer stays");
     assertRefused(new DirectoryCommand.Leave(C), "[a, b]");
-    assertRefused(new DirectoryCommand.Remove(B), "group-1");
+    assertRefused(new DirectoryCommand.Remove(B), "member of the Raft groups [");
     for (int group = 0; group < NEXT_GROUP; group++) {
       apply(new DirectoryCommand.MembersChanged(new GroupId(group), Membership.of(List.of(A)), 9));
     }
@@ -230,7 +230,7 @@ class DirectoryMachineTest {
     apply(new DirectoryCommand.MembersChanged(ONE, Membership.of(List.of(C)), 6));
     assertEquals(version, machine.directory().version());
     assertEquals(new GroupEntry("", two, 7), machine.directory().groups().get(ONE));
-    assertRefused(new DirectoryCommand.MembersChanged(new GroupId(9), two, 1), "group-9");
+    assertRefused(new DirectoryCommand.MembersChanged(new GroupId(9), two, 1), "Raft group 9");
   }
 
   @Test

@@ -63,11 +63,11 @@ public record Membership(
     incarnations = Collections.unmodifiableSortedMap(others);
     if (voters.isEmpty() && !learners.isEmpty()) {
       throw new IllegalArgumentException(
-          "the learners %s have no voter; a group needs at least one".formatted(learners));
+          "the learners %s have no voter; a Raft group needs at least one".formatted(learners));
     }
     if (voters.size() + learners.size() > MAX_MEMBERS) {
       throw new IllegalArgumentException(
-          "the group would have %d members; at most %d are allowed"
+          "the Raft group would have %d members; at most %d are allowed"
               .formatted(voters.size() + learners.size(), MAX_MEMBERS));
     }
     for (PeerId learner : learners) {

@@ -103,8 +103,7 @@ class DeskTest {
   void explainsWhyATaskWaits() {
     desk.submit("t");
     assertEquals(
-        Optional.of(
-            "none of 0 peers has a handler for kind 'work'; they have handlers for nothing"),
+        Optional.of("no peer has a handler for kind 'work'; the peers have handlers for nothing"),
         found("t").why());
     desk.offer(A, 1);
     desk.submit("next");

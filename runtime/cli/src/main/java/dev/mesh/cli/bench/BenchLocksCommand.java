@@ -33,7 +33,7 @@ public final class BenchLocksCommand implements Callable<Integer> {
 
   @Option(
       names = "--follower",
-      description = "Send requests to a follower of the lock group instead of its leader.")
+      description = "Send requests to a follower of the locks' Raft group instead of its leader.")
   private boolean follower;
 
   @Option(names = "--http", description = HttpRun.OPTION)

@@ -9,6 +9,7 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.persistence.Durations;
+import dev.mesh.protocols.Plural;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,8 +104,12 @@ public final class DecisionCommand implements Callable<Integer> {
   static String summary(JsonNode decision) {
     JsonNode votes = decision.path("votes");
     long yes = votes.valueStream().filter(JsonNode::asBoolean).count();
-    return "%s: %d yes, %d no, of %d voters"
-        .formatted(status(decision), yes, votes.size() - yes, decision.path("voters").size());
+    return "%s: %d yes, %d no, of %s"
+        .formatted(
+            status(decision),
+            yes,
+            votes.size() - yes,
+            Plural.of(decision.path("voters").size(), "voter"));
   }
 
   private static String details(JsonNode decision) {

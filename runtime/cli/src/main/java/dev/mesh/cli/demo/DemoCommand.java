@@ -8,6 +8,7 @@ import dev.mesh.cli.job.Job;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.protocols.Plural;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,7 +131,11 @@ public final class DemoCommand implements Callable<Integer> {
 
   private DemoSummary run(Console console, LocalMesh mesh, DemoJob job) {
     console.report(
-        "Starting %d peers; %d tasks for %d files".formatted(peers, job.size(), job.files()));
+        "Starting %s; %s for %s"
+            .formatted(
+                Plural.of(peers, "peer"),
+                Plural.of(job.size(), "task"),
+                Plural.of(job.files(), "file")));
     mesh.startAll();
     mesh.awaitReady(READY_TIMEOUT);
     console.report(

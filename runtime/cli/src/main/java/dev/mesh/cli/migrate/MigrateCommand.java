@@ -30,7 +30,8 @@ public final class MigrateCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FOLDER",
       arity = "1..*",
-      description = "Data folders of the old peers: all, or at least a majority of each group.")
+      description =
+          "Data folders of the old peers: all, or at least a majority of each Raft group.")
   private List<Path> folders;
 
   @Option(

@@ -61,7 +61,7 @@ final class Migration {
     NavigableSet<PeerId> absent = new TreeSet<>();
     lacking.forEach((group, peers) -> absent.addAll(peers));
     String problem =
-        "the folders are no majority of the groups %s, so acknowledged writes may be missing"
+        "the folders are no majority of the Raft groups %s, so acknowledged writes may be missing"
             .formatted(lacking.keySet().stream().map(GroupId::value).toList());
     if (!acceptsLoss) {
       throw new CliException(

@@ -110,7 +110,7 @@ final class OldMesh implements AutoCloseable {
                 () ->
                     new CliException(
                         ExitCode.FAILED,
-                        "the folders of %s have no list of groups, so these peers never served; name the folders of the other peers"
+                        "the folders of %s have no list of Raft groups, so these peers never served; name the folders of the other peers"
                             .formatted(folders.keySet())));
     for (Entry entry : replica.map(OldReplica::unapplied).orElse(List.of())) {
       if (entry.type() == EntryType.COMMANDS) {

@@ -9,6 +9,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
+import dev.mesh.protocols.Plural;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,9 +96,9 @@ public final class BackupCommand implements Callable<Integer> {
             .put("reusedBytes", saved.reusedBytes()),
         String.format(
             Locale.ROOT,
-            "%s: %d groups; %.1f MiB copied, %.1f MiB reused",
+            "%s: %s; %.1f MiB copied, %.1f MiB reused",
             saved.path(),
-            saved.groups(),
+            Plural.of(saved.groups(), "replication group"),
             saved.copiedBytes() / MIB,
             saved.reusedBytes() / MIB));
   }

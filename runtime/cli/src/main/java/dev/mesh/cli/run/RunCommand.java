@@ -13,6 +13,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.http.json.ExtraFields;
+import dev.mesh.protocols.Plural;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -194,7 +195,7 @@ public final class RunCommand implements Callable<Integer> {
     report.stop();
     int cancelled = job.cancel();
     report.console().status("");
-    report.console().report("mesh: cancelled %d tasks".formatted(cancelled));
+    report.console().report("mesh: cancelled " + Plural.of(cancelled, "task"));
   }
 
   private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, Job job) {

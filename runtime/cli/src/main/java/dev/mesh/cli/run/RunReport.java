@@ -225,7 +225,7 @@ final class RunReport implements Job.Listener {
    */
   int summarize(String command, Optional<String> selection) {
     if (tally.failed() > 0 && !json) {
-      console.report("mesh: %d of %d have failed:".formatted(tally.failed(), tally.done()));
+      console.report("mesh: %d of %d failed:".formatted(tally.failed(), tally.done()));
       failed.listing().forEach(console::report);
       failed.hint(command, selection).ifPresent(hint -> console.report("mesh: " + hint));
     }

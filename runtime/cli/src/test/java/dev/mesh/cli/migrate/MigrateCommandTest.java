@@ -147,7 +147,7 @@ class MigrateCommandTest {
     assertRefused(
         Sample.mesh("migrate", c, "--to", target),
         ExitCode.NO_QUORUM,
-        "no majority of the groups [0, 1, 2, 3, 4, 5]",
+        "no majority of the Raft groups [0, 1, 2, 3, 4, 5]",
         "add folders of the peers [a-",
         "--accept-loss");
     JsonNode counts = json(Sample.mesh("migrate", c, "--to", target, "--accept-loss", "--json"));

@@ -91,7 +91,7 @@ class RunCommandTest extends CommandTest {
             "{\"kind\":\"echo\"}\n{\"id\":\"f\",\"kind\":\"fail\"}\n");
     assertEquals(5, mesh("run", file.toString()));
     List<String> lines = err.toString().lines().toList();
-    assertEquals("mesh: 1 of 2 have failed:", lines.get(1));
+    assertEquals("mesh: 1 of 2 failed:", lines.get(1));
     assertEquals("  " + file + ":2", lines.get(2));
     String again = lines.get(3).substring(lines.get(3).indexOf("mesh run"));
     err.getBuffer().setLength(0);

@@ -139,7 +139,7 @@ class RunFlowTest {
             + task.formatted(""));
     peer.run(5, "run", file.toString());
     String report = follow(5, peer.run(5, "run", file.toString()));
-    assertHas("3 of 3 have failed", report);
+    assertHas("3 of 3 failed", report);
     Files.createFile(folder.resolve("mended"));
     follow(0, report);
     assertHas("1 completed, 1 failed", peer.run(5, "group nightly"));

@@ -185,7 +185,7 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
     } else {
       LOG.error(
           "The directory has {} bytes, more than the {} that fit in a message: other peers do not"
-              + " learn where groups are. Remove groups or peers that are not needed",
+              + " learn where Raft groups are. Remove groups or peers that are not needed",
           bytes.length(),
           CallSettings.MAX_MESSAGE_BYTES);
     }

@@ -100,7 +100,7 @@ public final class GroupOperations {
         .findFirst()
         .or(() -> now.groupNamed(text))
         .orElseThrow(
-            () -> unknown("there is no group '%s'; mesh status lists all groups".formatted(text)));
+            () -> unknown("there is no Raft group '%s'; mesh status lists them".formatted(text)));
   }
 
   /**

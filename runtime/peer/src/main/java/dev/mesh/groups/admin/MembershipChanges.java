@@ -87,14 +87,16 @@ final class MembershipChanges {
                 return admin.reconfigure(group, next).thenApply(index -> Outcome.VOTER);
               } else if (!members.isMember(peer)) {
                 throw conflict(
-                    "another change has removed %s from %s again".formatted(peer, group));
+                    "another change has removed %s from %s again"
+                        .formatted(peer, group.describe()));
               } else if (System.nanoTime() > deadlineNanos) {
                 return completed(Outcome.LEARNER);
               }
               return calls.after(
                   catchUpInterval,
                   (why, uncertain) ->
-                      conflict("%s; %s remains a learner in %s".formatted(why, peer, group)),
+                      conflict(
+                          "%s; %s remains a learner in %s".formatted(why, peer, group.describe())),
                   () -> promote(group, peer, deadlineNanos));
             });
   }
@@ -108,7 +110,8 @@ final class MembershipChanges {
                 throw notAMember(group, peer, members);
               } else if (members.voters().equals(List.of(peer))) {
                 throw conflict(
-                    "%s is the only voter of %s; add another voter first".formatted(peer, group));
+                    "%s is the only voter of %s; add another voter first"
+                        .formatted(peer, group.describe()));
               }
               Membership next =
                   new Membership(
@@ -140,7 +143,7 @@ final class MembershipChanges {
               if (!status.configuration().committed()) {
                 throw conflict(
                     "a change of the members of %s is under way; try again in a moment"
-                        .formatted(group));
+                        .formatted(group.describe()));
               }
               return status;
             });

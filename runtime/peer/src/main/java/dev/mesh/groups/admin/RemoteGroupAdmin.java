@@ -96,7 +96,7 @@ public final class RemoteGroupAdmin implements GroupAdmin {
     GroupEntry entry = directory.get().groups().get(group);
     if (entry == null) {
       return CompletableFuture.failedStage(
-          new ReplicatedLogException(UNAVAILABLE, "this peer does not know " + group));
+          new ReplicatedLogException(UNAVAILABLE, "this peer does not know " + group.describe()));
     }
     Call call =
         calls.open(
@@ -126,7 +126,7 @@ public final class RemoteGroupAdmin implements GroupAdmin {
 
     @Override
     public Throwable failure(String why, boolean uncertain) {
-      String noAnswer = "no leader of %s has answered: %s".formatted(group, why);
+      String noAnswer = "no leader of %s has answered: %s".formatted(group.describe(), why);
       return isChange && uncertain
           ? new ReplicatedLogException(
               OUTCOME_UNKNOWN,

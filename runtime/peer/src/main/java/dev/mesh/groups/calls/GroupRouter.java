@@ -279,7 +279,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
             waiting -> {
               waiting.call().attemptLost();
               if (waiting.call().kind == LocalCall.Kind.PROPOSE_ONCE) {
-                waiting.call().giveUp("the group's leader did not answer");
+                waiting.call().giveUp("the Raft group's leader did not answer");
               } else {
                 sendAgain(id, true);
               }

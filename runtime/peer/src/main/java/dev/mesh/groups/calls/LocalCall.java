@@ -59,7 +59,7 @@ public final class LocalCall extends OpenCalls.Call<Applied>
         : new ReplicatedLogException(
             UNAVAILABLE,
             why
-                + "; nothing was done: try again once a majority of the group's peers is up, or ask"
+                + "; nothing was done: try again once a majority of the Raft group's peers is up, or ask"
                 + " another peer");
   }
 }

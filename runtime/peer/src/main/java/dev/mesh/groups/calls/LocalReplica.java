@@ -48,7 +48,7 @@ public final class LocalReplica {
     if (calls > settings.maxPending() || bytes > settings.maxPendingBytes()) {
       refuse(
           command,
-          "%d calls with %d bytes wait for the group already; try again later"
+          "%d calls with %d bytes wait for the Raft group already; try again later"
               .formatted(calls - 1, bytes - command.bytes.length()));
       return;
     }
@@ -107,7 +107,7 @@ public final class LocalReplica {
     release(command);
     command.attemptLost();
     if (command.kind == LocalCall.Kind.PROPOSE_ONCE) {
-      command.giveUp("the group's leader has changed");
+      command.giveUp("the Raft group's leader has changed");
     } else {
       router.accept(command);
     }

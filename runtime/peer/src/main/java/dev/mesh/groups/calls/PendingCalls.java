@@ -91,7 +91,7 @@ final class PendingCalls {
     if (pending.size() >= settings.maxPending() || bytes + size > settings.maxPendingBytes()) {
       call.fail(
           OVERLOADED,
-          "%d calls with %d bytes wait for the group already; try again later"
+          "%d calls with %d bytes wait for the Raft group already; try again later"
               .formatted(pending.size(), bytes));
       return Optional.empty();
     }

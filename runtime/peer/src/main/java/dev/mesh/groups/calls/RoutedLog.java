@@ -11,7 +11,6 @@ import dev.mesh.protocols.GroupId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -96,7 +95,9 @@ public final class RoutedLog implements ReplicatedLog {
       call.fail(
           UNAVAILABLE,
           "this peer does not know %s; it knows %s"
-              .formatted(group, new TreeSet<>(routers.keySet())));
+              .formatted(
+                  group.describe(),
+                  routers.keySet().stream().map(GroupId::value).sorted().toList()));
     } else {
       router.tell(call);
     }

@@ -291,7 +291,7 @@ final class ReplicatedMemory implements Memory {
   private MemoryException full(String key, String held, String bound) {
     return new MemoryException(
         Code.FULL,
-        ("'%s' does not fit: group %d, which keeps the namespace '%s', holds %s, and the limit is"
+        ("'%s' does not fit: Raft group %d, which keeps the namespace '%s', holds %s, and the limit is"
                 + " mesh.memory.%s; delete entries, give them a time to live, or raise the limit at"
                 + " all peers")
             .formatted(key, group.value(), namespace, held, bound));
@@ -303,7 +303,7 @@ final class ReplicatedMemory implements Memory {
     }
     if (answer.status() == Status.DAMAGED) {
       throw new IllegalStateException(
-          "the write of '%s' was damaged on its way to the group; it has changed nothing, so try again"
+          "the write of '%s' was damaged on its way to the Raft group; it has changed nothing, so try again"
               .formatted(key));
     }
     return answer;

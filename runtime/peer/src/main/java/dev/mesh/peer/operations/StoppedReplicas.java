@@ -44,7 +44,7 @@ final class StoppedReplicas {
     Stop first = stops.get(0);
     String more = stops.size() == 1 ? "" : "; " + stops.size() + " of its replicas have stopped so";
     return new Finding(
-        "%s has stopped its replica of group %s: %s%s"
+        "%s has stopped its replica of Raft group %s: %s%s"
             .formatted(peer, first.group().value(), first.reason(), more),
         "restart %s with a build that knows the command, usually the build of the other peers; keep its data folder"
             .formatted(peer));

@@ -44,7 +44,7 @@ public final class Diagnoses {
             .map(
                 it ->
                     new Finding(
-                        "the shared memory of group %d is %d%% full"
+                        "the shared memory of Raft group %d is %d%% full"
                             .formatted(it.group(), (int) (PERCENT * it.share())),
                         "delete entries that are not needed ('mesh kv usage -n NAMESPACE' shows the size), or"
                             + " raise mesh.memory.max-keys and max-bytes at all peers"))

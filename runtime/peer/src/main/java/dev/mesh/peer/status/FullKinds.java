@@ -1,5 +1,6 @@
 package dev.mesh.peer.status;
 
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
@@ -47,11 +48,11 @@ final class FullKinds {
             ? ""
             : " (further kinds above 80%%: %d, see GET /v1/counts)".formatted(kinds.size() - 1);
     return new Finding(
-        "the %d open tasks of kind '%s' use %d%% of its share of the disk; %s%s"
+        "kind '%s' uses %d%% of its share of the disk for %s; %s%s"
             .formatted(
-                fullest.states().open(),
                 fullest.name(),
                 (int) (PERCENT * fullest.usedShare()),
+                Plural.of(fullest.states().open(), "open task"),
                 effect,
                 others),
         "add workers, or cancel tasks ('mesh tasks %s --status queued' says why they wait); or free disk space, or raise mesh.tasks.max-open-bytes"

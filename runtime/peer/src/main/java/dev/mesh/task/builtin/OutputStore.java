@@ -66,7 +66,7 @@ final class OutputStore {
     if (usage.bytes() + bytes > allowed) {
       throw new MemoryException(
           bytes > allowed ? MemoryException.Code.TOO_LARGE : MemoryException.Code.FULL,
-          "group %d of the shared memory has no room for %d bytes; see 'mesh kv usage', or raise mesh.memory.max-bytes"
+          "Raft group %d of the shared memory has no room for %d bytes; see 'mesh kv usage', or raise mesh.memory.max-bytes"
               .formatted(usage.group(), bytes));
     }
   }

@@ -1,6 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,16 +42,20 @@ public record SlotUse(int configured, int offered, int lent, List<String> hung) 
     if (!hung.isEmpty()) {
       warnings.add(
           new Finding(
-              "%s has %d hung %s, of %s"
-                  .formatted(peer, hung.size(), hung.size() == 1 ? "thread" : "threads", tasks()),
+              "%s has %s, of %s".formatted(peer, Plural.of(hung.size(), "hung thread"), tasks()),
               "its log shows where the handlers ignore their interrupts: give those calls a"
                   + " time-out; a restart ends the threads"));
     }
     if (withheld() > 0) {
       warnings.add(
           new Finding(
-              "%s offers %d of its %d slots, because %d threads hang and %d more handlers wait for other tasks"
-                  .formatted(peer, offered, configured, hung.size(), lent),
+              "%s offers %d of its %s, because %s and %s for other tasks"
+                  .formatted(
+                      peer,
+                      offered,
+                      Plural.of(configured, "slot"),
+                      Plural.of(hung.size(), "thread hangs", "threads hang"),
+                      Plural.of(lent, "more handler waits", "more handlers wait")),
               "restart it if threads hang, let handlers wait with steps.run, or raise"
                   + " mesh.tasks.spare-threads"));
     }

@@ -50,7 +50,7 @@ class HealthCheckTest {
     Diagnosis found = StoppedReplicas.addTo(healthy, List.of(group));
     assertEquals(Diagnosis.Status.DEGRADED, found.status());
     assertEquals(
-        "old has stopped its replica of group 1: it cannot read entry 7",
+        "old has stopped its replica of Raft group 1: it cannot read entry 7",
         found.problems().get(0).what());
   }
 

@@ -26,7 +26,7 @@ class FullKindsTest {
   @Test
   void warnsAt80PercentAndDegradesWhenTasksAreRefused() {
     assertEquals(HEALTHY, at(0.79));
-    assertTrue(at(0.8).warnings().get(0).what().contains("'mail' use 80%"));
+    assertTrue(at(0.8).warnings().get(0).what().contains("'mail' uses 80%"));
     assertEquals(Diagnosis.Status.HEALTHY, at(0.8).status());
     assertEquals(Diagnosis.Status.DEGRADED, at(1).status());
   }

@@ -180,7 +180,7 @@ class ExecOutputTest {
     String error =
         assertThrows(PermanentFailure.class, () -> result(WHOLE, 0, random(800_000), utf8("")))
             .getMessage();
-    assertTrue(error.contains("exit code 0; its output is incomplete: group 3 "), error);
+    assertTrue(error.contains("exit code 0; its output is incomplete: Raft group 3 "), error);
     assertEquals(error, RunTexts.shortenError(error));
     assertEquals(List.of(), entries());
   }

@@ -299,7 +299,7 @@ class DurableStepsTest {
           Peer.get(app.system()).lifecycle().operatorServices().orElseThrow().healthCheck();
       String warnings = get(check.diagnose()).warnings().toString();
       assertTrue(warnings.contains("has 3 hung threads, of tasks 'h1', 'h2'"), warnings);
-      assertTrue(warnings.contains("offers 0 of its 1 slots, because 3 threads hang"), warnings);
+      assertTrue(warnings.contains("offers 0 of its 1 slot, because 3 threads hang"), warnings);
       get(tasks.enqueue(Task.of("echo").id("behind")));
       awaitStatus("behind", TaskStatus.QUEUED, "every peer that can run it");
     } finally {

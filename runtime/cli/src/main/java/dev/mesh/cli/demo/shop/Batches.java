@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.protocols.Plural;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
@@ -61,6 +62,6 @@ record Batches(RemoteMesh mesh, ShopData data, Duration beat) {
   private String dispatch(Dispatch dispatch) {
     long parcels =
         dispatch.orders().stream().filter(id -> mesh.task(id).result().isPresent()).count();
-    return "%d parcels for %d orders".formatted(parcels, dispatch.orders().size());
+    return Plural.of(parcels, "parcel") + " for " + Plural.of(dispatch.orders().size(), "order");
   }
 }
