@@ -1,6 +1,7 @@
 package dev.mesh.decision.service;
 
 import dev.mesh.clock.MeshClock;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionChanges;
@@ -79,7 +80,7 @@ final class RaftProtocol implements VotingProtocol {
 
   @Override
   public CompletionStage<DecisionAnswer> find(String id) {
-    return group.read(DecisionMachine.find(id)).thenApply(DecisionAnswer::fromBytes);
+    return read(DecisionMachine.find(id)).thenApply(DecisionAnswer::fromBytes);
   }
 
   @Override
@@ -94,7 +95,11 @@ final class RaftProtocol implements VotingProtocol {
   }
 
   private CompletionStage<DecisionChanges> changesAfter(long revision) {
-    return group.read(DecisionMachine.changesAfter(revision)).thenApply(DecisionChanges::fromBytes);
+    return read(DecisionMachine.changesAfter(revision)).thenApply(DecisionChanges::fromBytes);
+  }
+
+  private CompletionStage<Bytes> read(Bytes query) {
+    return group.read(query, () -> new DecisionMachine().query(query));
   }
 
   CompletionStage<Collection<Decision>> list() {

@@ -12,10 +12,12 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.locks.LockAnswer;
 import dev.mesh.protocols.locks.LockAnswer.Outcome;
 import dev.mesh.protocols.locks.LockCommand;
+import dev.mesh.protocols.locks.LockTable;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import dev.mesh.protocols.locks.SessionExpiry;
@@ -310,7 +312,7 @@ public final class LockService implements Locks {
 
   CompletionStage<LockAnswer> outcomeOf(LockRequest.Id id, boolean joins) {
     LockQuery query = new LockQuery.FindRequest(id.session(), id.lock(), id.number(), joins);
-    return group.read(query.toBytes()).thenApply(LockAnswer::fromBytes);
+    return answerTo(query).thenApply(LockAnswer::fromBytes);
   }
 
   CompletionStage<LockAnswer> stopWaiting(LockRequest.Id id, boolean joins) {
@@ -376,7 +378,11 @@ public final class LockService implements Locks {
   }
 
   private CompletionStage<BinaryReader> read(LockQuery query) {
-    return group.read(query.toBytes()).thenApply(BinaryReader::new);
+    return answerTo(query).thenApply(BinaryReader::new);
+  }
+
+  private CompletionStage<Bytes> answerTo(LockQuery query) {
+    return group.read(query.toBytes(), () -> query.answer(new LockTable()));
   }
 
   private static <T> CompletionStage<T> translated(CompletionStage<T> read) {

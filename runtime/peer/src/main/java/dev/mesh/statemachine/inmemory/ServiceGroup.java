@@ -5,6 +5,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
@@ -22,9 +23,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The group of a state machine that belongs to the mesh itself, such as the table of locks. The
- * group is created when any peer first sends it a command or a query, so an unused service costs
- * nothing. Commands are numbered, so that a late copy has no effect. Stages fail with {@link
- * ReplicatedLogException}. Thread-safe.
+ * group is created when any peer first sends it a command or waits for a change, so an unused
+ * service costs nothing. Commands are numbered, so that a late copy has no effect. Stages fail with
+ * {@link ReplicatedLogException}. Thread-safe.
  */
 public final class ServiceGroup {
   private final String name;
@@ -182,8 +183,26 @@ public final class ServiceGroup {
     }
   }
 
-  /** Runs a linearizable query on the machine. */
-  public CompletionStage<Bytes> read(Bytes query) {
+  /**
+   * Runs a linearizable query on the machine, and creates no group for that.
+   *
+   * @param ifUnused returns the answer of an empty machine
+   */
+  public CompletionStage<Bytes> read(Bytes query, Supplier<Bytes> ifUnused) {
+    if (known().isPresent()) {
+      return read(query);
+    }
+    // Another peer may just have created the group, so this peer's directory proves nothing.
+    return new DirectoryClient(logs)
+        .latest()
+        .thenCompose(
+            latest ->
+                latest.groupNamed(name).isPresent()
+                    ? read(query)
+                    : CompletableFuture.completedStage(ifUnused.get()));
+  }
+
+  private CompletionStage<Bytes> read(Bytes query) {
     return open()
         .thenCompose(
             group ->

@@ -10,12 +10,12 @@ import dev.mesh.task.schedule.rules.Run;
 import dev.mesh.task.schedule.service.ShardCalls.Access;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -42,7 +42,7 @@ public final class ScheduleClient implements Extension {
         }
       };
 
-  private record Connection(Environment peer, ShardCalls shards) {}
+  private record Connection(Environment peer, ShardCalls shards, UsedShards used) {}
 
   private final ActorSystem<?> system;
   private volatile Optional<Connection> connection = Optional.empty();
@@ -65,7 +65,8 @@ public final class ScheduleClient implements Extension {
    * @param hosts sends a message to the {@link ScheduleHost} with a number, wherever it runs
    */
   public void connect(Environment peer, BiConsumer<Integer, ScheduleHost.Command> hosts) {
-    connection = Optional.of(new Connection(peer, new ShardCalls(system, hosts, peer.readOnly())));
+    ShardCalls shards = new ShardCalls(system, hosts, peer.readOnly());
+    connection = Optional.of(new Connection(peer, shards, new UsedShards(peer)));
   }
 
   /** Returns the mesh time. */
@@ -118,22 +119,28 @@ public final class ScheduleClient implements Extension {
   /** Asks each shard for about twice its share, so that the merged page is nearly always full. */
   public CompletionStage<Reply.Page> list(String after, int limit) {
     int share = Math.min(limit, 2 * limit / SHARDS + SHARDS);
-    return Stages.each(
-            IntStream.range(0, SHARDS).boxed().toList(),
-            shard ->
-                call(shard, Access.READ, to -> new Call.ReadPage(after, share, to))
-                    .thenApply(it -> (Reply.Page) it.reply()))
+    return readAll(to -> new Call.ReadPage(after, share, to), Reply.Page.class)
         .thenApply(pages -> Reply.Page.merge(pages, limit));
   }
 
   /** Returns the first {@code limit} schedules that are late. Each shard searches its own. */
   public CompletionStage<Reply.Late> late(int limit) {
-    return Stages.each(
-            IntStream.range(0, SHARDS).boxed().toList(),
-            shard ->
-                call(shard, Access.READ, to -> new Call.ReadLate(limit, to))
-                    .thenApply(it -> (Reply.Late) it.reply()))
+    return readAll(to -> new Call.ReadLate(limit, to), Reply.Late.class)
         .thenApply(shards -> Reply.Late.merge(shards, limit));
+  }
+
+  /** Reads from the shards that may have schedules, and lets the others stay dormant. */
+  private <T extends Reply> CompletionStage<List<T>> readAll(
+      Function<ActorRef<Reply>, Call> read, Class<T> type) {
+    return connection
+        .map(it -> it.used().find())
+        .orElseGet(() -> CompletableFuture.completedStage(UsedShards.ALL))
+        .thenCompose(
+            shards ->
+                Stages.each(
+                    shards,
+                    shard ->
+                        call(shard, Access.READ, read).thenApply(it -> type.cast(it.reply()))));
   }
 
   /** Begins a run, and returns the id of its task once the ledger has the task. */
