@@ -17,16 +17,18 @@ const count = (group, end) => group[end] > 0 && tasksLink(group, end, number(gro
 
 export function groups({ query, live }) {
   if (query.get('group')) return group({ id: query.get('group'), live });
-  const filter = { prefix: query.get('prefix'), after: query.get('after') };
-  const whenEmpty = filter.prefix || filter.after
-    ? 'No group matches.'
-    : 'There are no groups. A task joins one by its field “group”.';
+  const filter = { prefix: query.get('prefix'), open: query.get('open'), after: query.get('after') };
+  const tab = (label, open) => el('a', {
+    href: withQuery(ADDRESS, { prefix: filter.prefix, open }),
+    'aria-current': (filter.open === 'true') === Boolean(open) && 'page',
+  }, label);
   return [
     el('h1', 'Groups'),
     el('p.quiet', 'Tasks that belong together. A group is listed while the mesh keeps one of its tasks.'),
+    el('nav', { 'aria-label': 'Status' }, tab('all'), tab('open only', 'true')),
     prefixFilter('Name begins with', ADDRESS, filter),
     live(withQuery('/v1/groups', { ...filter, limit: PAGE_SIZE }), page => [
-      table(page.groups.map(it => ({ ...it, name: it.group })), whenEmpty, {
+      table(page.groups.map(it => ({ ...it, name: it.group })), whenEmpty(filter, page), {
         Group: it => el('a', { href: `${ADDRESS}/${encodeURIComponent(it.group)}` }, it.group),
         Status: status,
         Progress: progress,
@@ -39,6 +41,12 @@ export function groups({ query, live }) {
       pageLinks(ADDRESS, filter, page.after),
     ]),
   ];
+}
+
+function whenEmpty({ prefix, open, after }, page) {
+  if (page.after) return `No group up to “${page.after}” matches. The next page searches on.`;
+  if (prefix || after) return 'No group matches.';
+  return open === 'true' ? 'No group has open tasks.' : 'There are no groups. A task joins one by its field “group”.';
 }
 
 export const group = ({ id, live }) => [

@@ -180,6 +180,7 @@ final class Routes {
     peer.ok("GET /v1/groups/{name=g}?wait=1s");
     submit("{'kind':'echo','group':'g2'}");
     assertEquals("g", peer.ok("GET /v1/groups?prefix=g&after=a&limit=1").path("after").asText());
+    peer.ok("GET /v1/groups?open=true");
   }
 
   private void schedules() {

@@ -33,7 +33,7 @@ final class TaskGroupRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/v1/groups", this::list).taking("prefix", "after", "limit"),
+        Route.get("/v1/groups", this::list).taking("prefix", "after", "limit", "open"),
         Route.get("/v1/groups/{name}", this::read).taking("wait"),
         Route.delete("/v1/groups/{name}", call -> count(tasks().cancelGroup(call.path("name")))),
         Route.post("/v1/groups/{name}/begin", this::begin),
@@ -44,9 +44,12 @@ final class TaskGroupRoutes {
 
   private CompletionStage<Response> list(Call call) {
     int limit = call.number("limit", 1, WorkLists.MAX_GROUPS).orElse(DEFAULT_LIMIT).intValue();
-    return mesh.workLists()
-        .orElseThrow(() -> Problem.starting(mesh.health()))
-        .groups(call.parameter("prefix").orElse(""), call.parameter("after").orElse(""), limit)
+    String prefix = call.parameter("prefix").orElse("");
+    String after = call.parameter("after").orElse("");
+    WorkLists lists = mesh.workLists().orElseThrow(() -> Problem.starting(mesh.health()));
+    return (call.flag("open").orElse(false)
+            ? lists.openGroups(prefix, after, limit)
+            : lists.groups(prefix, after, limit))
         .thenApply(
             page -> {
               ObjectNode json = JsonResponses.object();

@@ -15,13 +15,18 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Lists the task groups and the claimed tasks of all ledgers. No list reads waiting tasks. */
 public final class WorkLists {
   /** The most groups in a page. */
   public static final int MAX_GROUPS = 1000;
+
+  /** The most groups that one search for open groups reads. */
+  private static final int MAX_SEARCHED = 10 * MAX_GROUPS;
 
   /** The most claimed tasks that one ledger lists. */
   private static final int MAX_HELD = 500;
@@ -57,6 +62,44 @@ public final class WorkLists {
     return ledgers
         .callAll(number -> new Call.ListGroups(number, prefix, after, limit + 1))
         .thenApply(answers -> merge(answers, limit));
+  }
+
+  /**
+   * Returns a page of the groups that have open tasks, with the parameters of {@link #groups}. A
+   * search reads at most 10,000 groups, so a page may be short or empty although it is not the
+   * last.
+   */
+  public CompletionStage<GroupPage> openGroups(String prefix, String after, int limit) {
+    return searchOpen(name -> groups(prefix, name, MAX_GROUPS), after, limit, MAX_SEARCHED);
+  }
+
+  /**
+   * @param pageAfter reads the {@link #MAX_GROUPS} groups that follow a name
+   */
+  static CompletionStage<GroupPage> searchOpen(
+      Function<String, CompletionStage<GroupPage>> pageAfter,
+      String after,
+      int limit,
+      int mayRead) {
+    return pageAfter
+        .apply(after)
+        .thenCompose(
+            page -> {
+              List<TaskGroup> open = page.groups().stream().filter(it -> it.open() > 0).toList();
+              if (open.size() > limit) {
+                return CompletableFuture.completedStage(
+                    new GroupPage(open.subList(0, limit), Optional.of(open.get(limit - 1).name())));
+              } else if (open.size() == limit || page.after().isEmpty() || mayRead <= MAX_GROUPS) {
+                return CompletableFuture.completedStage(new GroupPage(open, page.after()));
+              }
+              return searchOpen(
+                      pageAfter, page.after().get(), limit - open.size(), mayRead - MAX_GROUPS)
+                  .thenApply(
+                      rest ->
+                          new GroupPage(
+                              Stream.concat(open.stream(), rest.groups().stream()).toList(),
+                              rest.after()));
+            });
   }
 
   /** Adds up the first {@code limit + 1} groups of each ledger. */

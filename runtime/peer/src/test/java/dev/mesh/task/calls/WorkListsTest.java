@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class WorkListsTest {
@@ -27,6 +28,37 @@ class WorkListsTest {
         new WorkLists.GroupPage(List.of(new TaskGroup("a", 3, 0, 0, 0, 0)), Optional.of("b")),
         WorkLists.merge(LEDGERS, 2));
     assertEquals(Optional.empty(), WorkLists.merge(LEDGERS, 4).after());
+  }
+
+  @Test
+  void findsOpenGroupsAcrossPagesAndSaysWhereTheSearchHasStopped() {
+    assertEquals("[b, c, e] Optional.empty", searchOpen(5, 3));
+    assertEquals("[b] Optional[b]", searchOpen(1, 3));
+    assertEquals("[b, c] Optional[c]", searchOpen(2, 3));
+    assertEquals("[b, c] Optional[d]", searchOpen(5, 2));
+  }
+
+  private static String searchOpen(int limit, int pagesToRead) {
+    Map<String, WorkLists.GroupPage> pages =
+        Map.of(
+            "",
+                new WorkLists.GroupPage(
+                    List.of(group("a", 0), group("b", 1), group("c", 2)), Optional.of("c")),
+            "c", new WorkLists.GroupPage(List.of(group("d", 0)), Optional.of("d")),
+            "d", new WorkLists.GroupPage(List.of(group("e", 1)), Optional.empty()));
+    WorkLists.GroupPage found =
+        WorkLists.searchOpen(
+                after -> CompletableFuture.completedStage(pages.get(after)),
+                "",
+                limit,
+                pagesToRead * WorkLists.MAX_GROUPS)
+            .toCompletableFuture()
+            .join();
+    return found.groups().stream().map(TaskGroup::name).toList() + " " + found.after();
+  }
+
+  private static TaskGroup group(String name, int open) {
+    return new TaskGroup(name, open, 1, 0, 0, 0);
   }
 
   @Test
