@@ -4,24 +4,27 @@
 // element that is rendered again whenever the answer of that route changes.
 
 import { readEvents, useToken } from './api.js';
-import { badge, el, field, fill, form } from './dom.js';
+import { badge, el, field, fill, form, number } from './dom.js';
 
-/** The navigation. `#/NAME` shows the view that is named like its `file`, and `#/NAME/ID` shows that file's view `one`. */
+/**
+ * The navigation. `#/NAME` shows the view that is named like its `file`, and `#/NAME/ID` shows that file's view `one`.
+ * The files in `uses` are fetched along with `file`; the browser would otherwise discover them level by level.
+ */
 const SECTIONS = {
   Work: [
-    { name: '', label: 'Overview', file: 'overview' },
-    { name: 'tasks', label: 'Tasks', file: 'tasks', one: 'task' },
-    { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group' },
-    { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule' },
+    { name: '', label: 'Overview', file: 'overview', uses: ['failures', 'kinds', 'peers', 'replication'] },
+    { name: 'tasks', label: 'Tasks', file: 'tasks', one: 'task', uses: ['bulk', 'graph', 'output', 'task', 'taskapi', 'timeline'] },
+    { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group', uses: ['paging'] },
+    { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule', uses: ['paging'] },
   ],
   Coordination: [
-    { name: 'memory', label: 'Memory', file: 'memory' },
-    { name: 'agents', label: 'Agents', file: 'agents' },
-    { name: 'locks', label: 'Locks', file: 'locks' },
+    { name: 'memory', label: 'Memory', file: 'memory', uses: ['paging'] },
+    { name: 'agents', label: 'Agents', file: 'agents', uses: ['paging'] },
+    { name: 'locks', label: 'Locks', file: 'locks', uses: ['paging'] },
     { name: 'decisions', label: 'Decisions', file: 'decisions' },
   ],
   Cluster: [
-    { name: 'peers', label: 'Peers', file: 'peers' },
+    { name: 'peers', label: 'Peers', file: 'peers', uses: ['replication'] },
     { name: 'replication', label: 'Replication', file: 'replication' },
     { name: 'metrics', label: 'Metrics', file: 'metrics' },
   ],
@@ -52,14 +55,15 @@ async function show() {
   main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
   connect();
+  number(0); // loads the locale while the peer reads the data
 }
 
 /** Loads the files of one view only, so that the first view does not wait for the others. */
 async function load(name, id) {
-  const { file, one } = VIEWS.find(it => it.name === name) ?? {};
+  const { file, one, uses = [] } = VIEWS.find(it => it.name === name) ?? {};
   if (!file) return () => el('h1', 'There is no such page');
   try {
-    const module = await import(`./${file}.js`);
+    const [module] = await Promise.all([file, ...uses].map(it => import(`./${it}.js`)));
     return (id && module[one]) || module[file];
   } catch (failure) {
     return () => [el('h1', 'This view cannot be loaded'), problem(`${failure.message}. Reload the page.`)];

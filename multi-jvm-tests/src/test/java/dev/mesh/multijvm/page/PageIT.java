@@ -110,6 +110,23 @@ class PageIT {
     }
   }
 
+  @Test
+  void browsersKeepOnlyTheFilesOfThisStart() throws Exception {
+    HttpResponse<String> index = fetch("");
+    String script = index.body().replaceAll("(?s).*\"(page/\\w+/main.js)\".*", "$1");
+    assertEquals(Optional.of("no-store"), index.headers().firstValue("Cache-Control"));
+    HttpResponse<String> kept = fetch(script);
+    assertTrue(kept.headers().firstValue("Cache-Control").orElseThrow().contains("immutable"));
+    HttpResponse<String> ofAnotherStart = fetch("page/00000000/main.js");
+    assertEquals(kept.body(), ofAnotherStart.body());
+    assertEquals(Optional.of("no-store"), ofAnotherStart.headers().firstValue("Cache-Control"));
+  }
+
+  private static HttpResponse<String> fetch(String path) throws Exception {
+    HttpRequest request = HttpRequest.newBuilder(URI.create(shared.url() + "/" + path)).build();
+    return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+  }
+
   @MeshTest(mode = MeshTest.Mode.ONE_JVM)
   void cluster(MeshCluster cluster) throws Exception {
     new ClusterViews(browser, cluster).check();

@@ -1,5 +1,7 @@
 package dev.mesh.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
@@ -11,15 +13,19 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * Serves the web page that shows the live status of the mesh. Its files are in the resource folder
- * {@code mesh-page}. The files contain no mesh data, so they are served without a token.
+ * {@code mesh-page}. The files contain no mesh data, so they are served without a token. A browser
+ * keeps them until the peer restarts.
  */
 final class PageRoutes {
-  private static final Pattern FILE = Pattern.compile("[a-z]+\\.(?:js|css|svg)");
+  private static final Pattern FILE =
+      Pattern.compile("(?:[0-9a-f]{8}/)?(?<name>[a-z]+\\.(?<type>js|css|svg))");
 
   private static final Map<String, String> TYPES =
       Map.of(
@@ -32,39 +38,57 @@ final class PageRoutes {
   private static final String POLICY =
       "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
+  private static final String KEEP = "max-age=86400, immutable";
+
+  /** A folder whose name is new at each start. Relative imports between the files stay in it. */
+  private final String edition = UUID.randomUUID().toString().substring(0, 8) + "/";
+
   /** Returns the routes. They ignore the query, to which links and browsers add their own. */
   List<Route> routes() {
     return Stream.of(
-            Route.get("/", Route.atOnce(call -> file("index.html", call))),
-            Route.get("/page/{file}", Route.atOnce(call -> part(call.path("file"), call))))
+            Route.get("/", Route.atOnce(this::index)),
+            Route.get("/page/{file...}", Route.atOnce(this::part)))
         .map(route -> route.with(Route.Trait.PUBLIC).with(Route.Trait.OWN_PARAMETERS))
         .toList();
   }
 
-  private static Response part(String name, Call call) {
-    if (!FILE.matcher(name).matches()) {
-      throw notFound(name);
-    }
-    return file(name, call);
+  private Response index(Call call) {
+    String html = new String(read("index.html"), UTF_8).replace("\"page/", "\"page/" + edition);
+    return answer("html", html.getBytes(UTF_8), call).withHeader("Cache-Control", "no-store");
   }
 
-  private static Response file(String name, Call call) {
+  /**
+   * Serves a file of any edition, because a tab outlives a restart, and a proxy may change the
+   * peer. Browsers may keep only the files of this edition.
+   */
+  private Response part(Call call) {
+    String path = call.path("file");
+    Matcher file = FILE.matcher(path);
+    if (!file.matches()) {
+      throw notFound(path);
+    }
+    return answer(file.group("type"), read(file.group("name")), call)
+        .withHeader("Cache-Control", path.startsWith(edition) ? KEEP : "no-store");
+  }
+
+  private static byte[] read(String name) {
     try (InputStream file = PageRoutes.class.getResourceAsStream("/mesh-page/" + name)) {
       if (file == null) {
         throw notFound(name);
       }
-      String type = TYPES.get(name.substring(name.indexOf('.') + 1));
-      byte[] content = file.readAllBytes();
-      String etag = "\"%x\"".formatted(Arrays.hashCode(content));
-      boolean isKnown = call.header("If-None-Match").filter(etag::equals).isPresent();
-      return (isKnown ? Response.empty(304) : Response.of(200, type, Bytes.wrap(content)))
-          .withHeader("ETag", etag)
-          .withHeader("Content-Security-Policy", POLICY)
-          .withHeader("X-Content-Type-Options", "nosniff")
-          .withHeader("Cache-Control", "no-store");
+      return file.readAllBytes();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private static Response answer(String type, byte[] content, Call call) {
+    String etag = "\"%x\"".formatted(Arrays.hashCode(content));
+    boolean isKnown = call.header("If-None-Match").filter(etag::equals).isPresent();
+    return (isKnown ? Response.empty(304) : Response.of(200, TYPES.get(type), Bytes.wrap(content)))
+        .withHeader("ETag", etag)
+        .withHeader("Content-Security-Policy", POLICY)
+        .withHeader("X-Content-Type-Options", "nosniff");
   }
 
   private static Problem notFound(String name) {
