@@ -1,6 +1,6 @@
 // The AI agents of each swarm, with the tasks that they have claimed and the paths that they have reserved.
 
-import { ago, el, lines, table } from './dom.js';
+import { ago, el, firstLines, table } from './dom.js';
 import { pageLinks, withQuery } from './paging.js';
 
 export function agents({ query, live }) {
@@ -26,7 +26,7 @@ const swarm = ({ swarm: name, agents: members, reservations }) => el('section', 
     Reservations: it => orNone(reservations.filter(({ agent }) => agent === it.name).map(reservation)),
   }));
 
-const orNone = items => items.length > 0 ? lines(items) : el('span.quiet', 'none');
+const orNone = items => items.length > 0 ? firstLines(items) : el('span.quiet', 'none');
 
 const claim = ({ id, kind, progress }) => [
   el('a', { href: `#/tasks/${encodeURIComponent(id)}` }, id),

@@ -1,16 +1,19 @@
 // The decisions and their votes.
 
-import { badge, el, lines, table, time } from './dom.js';
+import { badge, el, firstLines, preview, table, time } from './dom.js';
 
 const MAX_DECISIONS = 100;
+const MAX_VOTERS = 5;
 
 export const decisions = ({ live }) => [
   el('h1', 'Decisions'),
   live('/v1/decisions', all => [
     table(all.slice(0, MAX_DECISIONS), 'There are no decisions. “mesh propose” begins one.', {
-      Motion: it => [el('div', it.body.slice(0, 300)), el('div.quiet.small', it.type && `${it.type} · `, it.id)],
-      Status: it => [badge(it.status), it.delivery && el('div', it.delivery)],
-      Votes: it => lines(it.voters.map(voter => [voteOf(it, voter), ` ${voter}`])),
+      Motion: it => [preview('div', it.body), el('div.quiet.small', it.type && `${it.type} · `, it.id)],
+      Status: it => [badge(it.status), it.delivery && el('div.small', delivery(it.delivery))],
+      Votes: it => el('div.votes',
+        it.voters.length > MAX_VOTERS && tally(it),
+        firstLines(it.voters.map(voter => [voteOf(it, voter), ` ${voter}`]), MAX_VOTERS)),
       Needed: it => `${Math.round(100 * it.threshold)} %`,
       Protocol: it => it.protocol,
       Deadline: it => time(it.deadline),
@@ -18,6 +21,16 @@ export const decisions = ({ live }) => [
     all.length > MAX_DECISIONS && el('p.quiet', `These are the newest of ${all.length}. “mesh decision” lists all.`),
   ]),
 ];
+
+function delivery(note) {
+  const [, task] = /^submitted as task (\S+)$/.exec(note) ?? [];
+  return task ? el('a', { href: `#/tasks/${encodeURIComponent(task)}` }, 'Show its task') : note;
+}
+
+function tally({ voters, votes }) {
+  const count = approves => Object.values(votes).filter(it => it === approves).length;
+  return el('div', `${count(true)} yes and ${count(false)} no of ${voters.length}`);
+}
 
 function voteOf({ votes }, voter) {
   if (!Object.hasOwn(votes, voter)) return badge('not voted');

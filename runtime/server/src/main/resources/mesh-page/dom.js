@@ -2,6 +2,8 @@
 
 const SVG_TAGS = new Set(['svg', 'g', 'line', 'circle', 'rect', 'path', 'polyline', 'text', 'title']);
 const SHORT_TEXT = 22;
+const PREVIEW_CHARS = 120;
+const FIRST_LINES = 5;
 const SYMBOLS = { good: '✓', warn: '!', bad: '✕', busy: '▸', quiet: '○' };
 const STATES = {
   good: ['up', 'healthy', 'completed', 'approved', 'yes'],
@@ -9,7 +11,6 @@ const STATES = {
   bad: ['failed', 'no-quorum', 'rejected', 'no'],
   busy: ['running', 'awarded', 'open'],
 };
-const NUMBERS = new Intl.NumberFormat(undefined, { maximumFractionDigits: 2 });
 const HANDLERS = ['onclick', 'onsubmit', 'onchange', 'oninput', 'onkeydown', 'ontoggle'];
 
 const isShown = value => value !== undefined && value !== null && value !== false && value !== '';
@@ -65,8 +66,30 @@ export const badge = (text, tone = toneOf(text)) =>
   el(`span.badge.${tone}`, el('span', { 'aria-hidden': 'true' }, `${SYMBOLS[tone]} `), text);
 
 export const lines = items => items.map(item => el('div', item));
-export const number = value => value === undefined || value === null ? undefined : NUMBERS.format(value);
-export const figure = (label, value) => isShown(value) && el('div.card', el('p.quiet', label), el('p.large', value));
+
+/** Shows the first items on a line each, and folds the others. */
+export const firstLines = (items, shown = FIRST_LINES) => [
+  lines(items.slice(0, shown)),
+  items.length > shown && el('details', el('summary', `${number(items.length - shown)} more`), lines(items.slice(shown))),
+];
+
+/** Shows a short text whole, and a long one folded. `tag` is the element for the whole text. */
+export const preview = (tag, text) => text.length <= PREVIEW_CHARS
+  ? el(tag, text)
+  : el('details.preview', el('summary', el('span', `${text.slice(0, PREVIEW_CHARS).toWellFormed()}…`)), el(tag, text));
+
+let numbers; // made at first use, because the browser must load its locale for that
+
+export function number(value) {
+  numbers ??= new Intl.NumberFormat(undefined, { maximumFractionDigits: 2 });
+  return value === undefined || value === null ? undefined : numbers.format(value);
+}
+
+export function figure(label, value) {
+  const text = el('p', value);
+  text.className = text.textContent.length <= SHORT_TEXT ? 'large' : '';
+  return isShown(value) && el('div.card', el('p.quiet', label), text);
+}
 
 export function time(iso) {
   const date = new Date(iso);

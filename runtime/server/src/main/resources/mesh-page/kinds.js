@@ -1,12 +1,14 @@
 // The kinds of tasks on the overview, from the answer of /v1/activity.
 
 import { call } from './api.js';
-import { badge, duration, el, field, figure, form, number, table } from './dom.js';
+import { badge, duration, el, field, figure, fill, firstLines, form, number, table } from './dom.js';
 
 const WIDTH = 120;
 const HEIGHT = 26;
 const MIN_MINUTES = 10;
+const MAX_UNFOLDED_KINDS = 10;
 const MAX_NAMED_WORKERS = 3;
+const MAX_AGENT_PAGES = 10;
 
 const sum = values => values.reduce((a, b) => a + b, 0);
 const tasksOf = (filter, content) => el('a', { href: `#/tasks?${new URLSearchParams(filter)}` }, content);
@@ -17,9 +19,49 @@ function millisOf(iso) {
   return 1000 * (3600 * part('H') + 60 * part('M') + part('S'));
 }
 
+/** Follows the kinds. A ledger cannot tell agents from other programs, so each new name is looked up in the swarms. */
+export function kinds(live, prefix, renderProblem) {
+  let latest;
+  let known = new Set();
+  let agents = new Set();
+
+  async function lookUp(names) {
+    known = new Set(names);
+    try {
+      const present = await agentNames();
+      agents = new Set([...known].filter(name => present.has(name) || agents.has(name)));
+      fill(part, render(latest, prefix, agents));
+    } catch {
+      known.clear(); // the next change of the activity asks again
+    }
+  }
+
+  const part = live(prefix ? `/v1/activity?${new URLSearchParams({ prefix })}` : '/v1/activity', activity => {
+    latest = activity;
+    const names = activity.kinds.flatMap(it => it.workers).filter(it => it.outside).map(it => it.name);
+    if (names.some(name => !known.has(name))) lookUp(names);
+    return render(activity, prefix, agents);
+  }, renderProblem);
+  return part;
+}
+
+async function agentNames() {
+  const names = new Set();
+  for (let i = 0, path = '/v1/agents'; path && i < MAX_AGENT_PAGES; i++) {
+    const { swarms, after } = await call('GET', path);
+    swarms.flatMap(it => it.agents).forEach(it => names.add(it.name));
+    path = after && `/v1/agents?${new URLSearchParams({ after })}`;
+  }
+  return names;
+}
+
 /** Shows the sums of all kinds, and a row for each of the busiest kinds that have the prefix. */
-export function kinds({ all, paused, kinds: shown, moreKinds }, prefix) {
+function render({ all, paused, kinds: shown, moreKinds }, prefix, agents) {
   const minutes = minutesToShow(shown);
+  const busiest = shown.toSorted((a, b) => weight(b) - weight(a)).slice(0, MAX_UNFOLDED_KINDS);
+  const quieter = shown.filter(it => !busiest.includes(it));
+  const tableOf = rows => el('div.kinds',
+    table(rows, prefix ? `No kind begins with "${prefix}".` : 'The mesh has no tasks yet.', columns(paused, minutes, agents)));
   const unlisted = paused.filter(name => !shown.some(it => it.kind === name));
   return [
     el('div.grid.sums',
@@ -32,12 +74,20 @@ export function kinds({ all, paused, kinds: shown, moreKinds }, prefix) {
       shown.length > 0 && `A bar for each of the last ${minutes} minutes: open tasks, ended tasks (failed ones on top), and the mean and longest run. `,
       moreKinds > 0 && `These are the ${shown.length} busiest kinds of ${number(shown.length + moreKinds)}.`),
     el('div', (moreKinds > 0 || prefix) && form('Find kinds', find, field('Start of the name', { name: 'prefix', value: prefix }))),
-    el('div.kinds', table(shown, prefix ? `No kind begins with "${prefix}".` : 'The mesh has no tasks yet.', columns(paused, minutes))),
+    tableOf(shown.filter(it => busiest.includes(it))),
+    quieter.length > 0 && el('details.quieter', el('summary', summaryOf(quieter, paused)), tableOf(quieter)),
     unlisted.length > 0 && [
       el('h2', 'Other paused kinds'),
       table(unlisted.map(kind => ({ kind })), '', { Kind: it => it.kind, Action: it => pauseButton(it.kind, true) }),
     ],
   ];
+}
+
+const weight = ({ counts, lastHour }) => counts.queued + counts.running + counts.failed + sum(lastHour.completed);
+
+function summaryOf(quieter, paused) {
+  const pausedCount = quieter.filter(it => paused.includes(it.kind)).length;
+  return [`${quieter.length} quieter ${quieter.length === 1 ? 'kind' : 'kinds'}`, pausedCount > 0 && `, ${pausedCount} paused`];
 }
 
 function find({ prefix }) {
@@ -55,7 +105,7 @@ function minutesToShow(shown) {
 
 const failedCount = count => count > 0 ? el('span.bad', number(count)) : '0';
 
-function columns(paused, minutes) {
+function columns(paused, minutes, agents) {
   const count = (it, status, content) => it.counts[status] > 0 ? tasksOf({ kind: it.kind, status }, content) : el('span.quiet', '0');
   return {
     Kind: it => [el('strong', tasksOf({ kind: it.kind }, it.kind)), paused.includes(it.kind) && el('div', badge('paused', 'warn'))],
@@ -67,7 +117,7 @@ function columns(paused, minutes) {
     Failed: it => count(it, 'failed', failedCount(it.counts.failed)),
     Completed: it => rate(it, minutes),
     'Run time': it => runTimes(it.lastHour, minutes),
-    Workers: workers,
+    Workers: it => workers(it, agents),
     Action: it => pauseButton(it.kind, paused.includes(it.kind)),
   };
 }
@@ -103,15 +153,11 @@ function chart(minutes, label, series) {
     Object.entries(series).map(([name, values]) => el(`path.${name}`, { d: values.slice(-minutes).map(bar).join('') })));
 }
 
-function workers({ workers: all, moreWorkers, counts }) {
+function workers({ workers: all, moreWorkers, counts }, agents) {
   if (all.length === 0) return counts.queued > 0 ? badge('nobody', 'warn') : el('span.quiet', 'nobody');
   const line = ({ name, outside, running }) =>
-    el('div', name, outside && note('outside'), running > 0 && el('span.busy.small', ` runs ${number(running)}`));
-  const rest = all.slice(MAX_NAMED_WORKERS);
-  return [
-    all.slice(0, MAX_NAMED_WORKERS).map(line),
-    rest.length > 0 && el('details', el('summary', `${rest.length} more`), rest.map(line), moreWorkers && el('p.quiet', 'Further workers are left out.')),
-  ];
+    [name, outside && note(agents.has(name) ? 'agent' : 'outside'), running > 0 && el('span.busy.small', ` runs ${number(running)}`)];
+  return [firstLines(all.map(line), MAX_NAMED_WORKERS), moreWorkers && el('div.quiet.small', 'Further workers are left out.')];
 }
 
 /** Both states have the same form, so that the button keeps the focus. */

@@ -1,11 +1,10 @@
 // The shared memory: its namespaces, and the entries of one. Reads are stale, so they need no majority.
 
-import { ago, el, lines, number, table } from './dom.js';
+import { ago, el, lines, number, preview, table } from './dom.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
 
 const ADDRESS = '#/memory';
 const PAGE_SIZE = 50;
-const PREVIEW_CHARS = 120;
 const MIB = 1024 * 1024;
 
 export function memory({ query, live }) {
@@ -43,15 +42,10 @@ function entries(namespace, filter, live) {
       pageLinks(ADDRESS, { namespace, ...filter }, page.after),
     ]),
     live(`${path}?usage=true`, it => el('p.quiet',
-      `Replication group ${it.group} keeps this namespace, among others. It holds ${number(it.keys)} of `
+      `Raft group ${it.group} keeps this namespace, among others. It holds ${number(it.keys)} of `
       + `${number(it.maxKeys)} keys, and ${number(it.bytes / MIB)} of ${number(it.maxBytes / MIB)} MiB.`)),
   ];
 }
 
-/** Shows a short value whole, and a long one folded. */
-function value({ value, valueBase64 }) {
-  const text = value ?? valueBase64;
-  const encoding = value === undefined && el('div.quiet.small', 'in Base64');
-  if (text.length <= PREVIEW_CHARS) return [el('pre', text), encoding];
-  return [el('details', el('summary', `${text.slice(0, PREVIEW_CHARS).toWellFormed()}…`), el('pre', text)), encoding];
-}
+const value = ({ value: text, valueBase64 }) =>
+  [preview('pre', text ?? valueBase64), text === undefined && el('div.quiet.small', 'in Base64')];

@@ -45,7 +45,7 @@ function chart({ name, help, counter, points }, stepMinutes) {
     return times[i] - times[i - 1] <= stepMinutes * 60_000 ? `L${x},${y}` : `M${x},${y}h0`;
   });
   return el('div.card',
-    el('p', { title: name }, words(name.split('.')[1]), counter && el('span.quiet', ` per ${stepMinutes} min`)),
+    el('p', { title: name }, words(name.split('.')[1]), counter && el('span.quiet', stepMinutes === 1 ? ' per min' : ` per ${stepMinutes} min`)),
     el('p', el('span.large', number(points.at(-1)[1])), el('span.quiet.small', ` highest ${number(max)}`)),
     el('svg.chart', { viewBox: `-3 -3 ${WIDTH + 6} ${HEIGHT + 6}`, 'aria-hidden': 'true' }, el('path', { d: line.join('') })),
     el('div.row.spread.quiet.small', time(points[0][0]), time(points.at(-1)[0])),

@@ -6,14 +6,13 @@ import { kinds } from './kinds.js';
 import { graph } from './peers.js';
 
 export function overview({ query, live }) {
-  const prefix = query.get('prefix') ?? '';
   return [
     el('h1', 'Overview'),
     live('/v1/health', health => health.status !== 'ok' &&
-      el('div.card', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
+      el('div.card.verdict', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
     live('/v1/status', verdict),
-    live(prefix ? `/v1/activity?${new URLSearchParams({ prefix })}` : '/v1/activity', activity => kinds(activity, prefix)),
-    live('/v1/failures', body => failures(body)),
+    kinds(live, query.get('prefix') ?? '', unreadable('The kinds of tasks')),
+    live('/v1/failures', body => failures(body), unreadable('The failed tasks')),
     el('h2', 'Peers'),
     live('/v1/metrics', ({ load, store }) => el('div.grid',
       figure('Peers up', load?.peers),
@@ -22,6 +21,8 @@ export function overview({ query, live }) {
     live('/v1/peers', graph),
   ];
 }
+
+const unreadable = what => message => el('p.card.quiet', `${what} cannot be read: ${message}`);
 
 function headline({ verdict: state, alerts: found = [] }) {
   if (state === 'healthy' && found.length > 0) return badge('The mesh takes writes, but its work needs attention', 'warn');
@@ -32,7 +33,8 @@ function headline({ verdict: state, alerts: found = [] }) {
 }
 
 function verdict(status) {
-  const finding = tone => it => el('div.card', el('p', badge(it.what, tone)), el('p', 'What to do: ', it.remedy));
+  const finding = tone => it =>
+    el(`div.card.alert.is-${tone}`, el('p.what', badge(it.what, tone)), el('p.remedy', 'What to do: ', it.remedy));
   return [
     el('div.card.verdict',
       el('p.large', headline(status)),

@@ -3,6 +3,9 @@
 import { badge, el, number, symbolOf, table, toneOf } from './dom.js';
 import { isLedger, leader, replicas } from './replication.js';
 
+const MAX_LABEL = 22;
+const isPresent = peer => peer.status === 'up' || peer.status === 'suspect';
+
 export const peers = ({ live }) => [
   el('h1', 'Peers'),
   live('/v1/status', status => el('div.card', status.safeToStopOne
@@ -12,11 +15,11 @@ export const peers = ({ live }) => [
     all.length > 1 && graph(all),
     table(all, 'This peer knows no peers yet.', {
       Peer: it => it.id,
-      Status: it => [badge(it.status), it.why && el('div', it.why)],
+      Status: it => [badge(it.status), it.why && el('div.small', it.why)],
       Zone: it => it.zone,
       Address: it => it.address,
-      Running: it => it.load.slots !== undefined && `${it.load.running} of ${it.load.slots}`,
-      Latency: it => it.latencyMs && `${number(it.latencyMs)} ms`,
+      Running: it => isPresent(it) && it.load.slots !== undefined && `${it.load.running} of ${it.load.slots}`,
+      Latency: it => isPresent(it) && it.latencyMs && `${number(it.latencyMs)} ms`,
       Reputation: it => number(it.reputation),
       Capabilities: it => it.capabilities.join(', '),
     }),
@@ -68,12 +71,16 @@ export function graph(all) {
 
 const areNeighbours = (a, b) => a.neighbours.includes(b.id) || b.neighbours.includes(a.id);
 
+/** Shortens a label in the middle, because ids differ at both ends. */
+const shortened = text => text.length <= MAX_LABEL ? text : `${text.slice(0, MAX_LABEL / 2)}…${text.slice(1 - MAX_LABEL / 2)}`;
+
 function node({ id, zone, status, x, y }) {
   const labelY = y < -1 ? y - 48 : y + 42;
   return el('g',
+    el('title', `${id} in zone ${zone}`),
     el(`g.${toneOf(status)}`,
       el(status === 'up' ? 'circle' : 'circle.broken', { cx: x, cy: y, r: 17 }),
       el('text', { x, y: y + 5 }, symbolOf(status))),
-    el('text', { x, y: labelY }, id),
-    el('text.quiet', { x, y: labelY + 16 }, `${status} · zone ${zone}`));
+    el('text', { x, y: labelY }, shortened(id)),
+    el('text.quiet', { x, y: labelY + 16 }, shortened(`${status} · zone ${zone}`)));
 }

@@ -1,18 +1,17 @@
-// The replicated logs, and the peers that hold them.
+// The replication groups, and the peers that hold them.
 
 import { badge, el, number, table, time } from './dom.js';
 
 const SERVICES = new Map([['mesh/locks', 'locks and sessions'], ['mesh/decisions', 'decisions'], ['mesh/pbft-decisions', 'decisions']]);
 
-export const isLedger = log => log.name === '$tasks';
-export const leader = log => log.leader ?? log.primary ?? badge('none', 'bad');
+export const isLedger = group => group.name === '$tasks';
+export const leader = group => group.leader ?? group.primary ?? badge('none', 'bad');
 
 export const replication = ({ live }) => [
   el('h1', 'Replication'),
-  el('p.quiet', 'Each log is copied to several peers, and takes writes while a majority of them answers. ',
-    el('code', 'mesh status'), ' calls a log a group.'),
-  live('/v1/consensus', all => table(all.map(it => ({ ...it, id: it.group })), 'There are no logs yet.', {
-    Log: it => [it.group, it.name && it.name !== it.group && el('span.quiet', ` ${it.name}`)],
+  el('p.quiet', 'Each replication group keeps a part of the data on several peers, and takes writes while a majority of them answers.'),
+  live('/v1/consensus', all => table(all.map(it => ({ ...it, id: it.group })), 'There are no replication groups yet.', {
+    'Replication group': it => [it.group, it.name && it.name !== it.group && el('span.quiet', ` ${it.name}`)],
     Keeps: contentOf,
     Protocol: it => it.protocol === 'pbft' ? `pBFT, tolerates ${it.tolerates}` : 'Raft',
     Leader: leader,
@@ -33,17 +32,17 @@ export const replication = ({ live }) => [
   ]),
 ];
 
-function contentOf(log) {
-  if (isLedger(log)) return 'tasks';
-  if (log.name) return SERVICES.get(log.name) ?? 'a state machine';
-  return log.group === '0' ? 'the directory' : 'memory and events';
+function contentOf(group) {
+  if (isLedger(group)) return 'tasks';
+  if (group.name) return SERVICES.get(group.name) ?? 'a state machine';
+  return group.group === '0' ? 'the directory' : 'memory and events';
 }
 
 const troubleOf = it => (!it.reachable && 'silent') || (it.faulty && 'faulty')
   || (it.role === 'unreadable' && 'unreadable') || (!it.voter && 'catching up');
 const member = it => troubleOf(it) ? badge(`${it.id} is ${troubleOf(it)}`, 'warn') : badge(it.id, 'good');
 
-export const replicas = log => el('div.chips', log.members.map(member));
+export const replicas = group => el('div.chips', group.members.map(member));
 
 function members(all) {
   const troubled = all.filter(troubleOf);

@@ -11,6 +11,7 @@ const POLL_MILLIS = 2000;
 /** The ids of this many tasks fit into the address of one request. */
 const IDS_AT_ONCE = 20;
 const OPEN = ['queued', 'awarded', 'running'];
+const MISSED = { latest: 'run once', all: 'all run', none: 'left out' };
 const OUTCOMES = {
   pending: { tone: 'busy', note: 'The mesh has not accepted the task yet, and tries again.' },
   skipped: { tone: 'warn', note: 'The task of an earlier run was still open.' },
@@ -30,7 +31,7 @@ export function schedules({ query, live }) {
     withOutcomes(outcome => live(withQuery('/v1/schedules', { ...filter, limit: PAGE_SIZE }), (all, more) => [
       table(all, filter.after ? 'There are no further schedules.' : 'There are no schedules. “mesh schedule add” makes one.', {
         Schedule: it => el('a', { href: `${ADDRESS}/${encodeURIComponent(it.name)}` }, it.name),
-        When: it => [el('code', it.when), el('div.quiet.small', it.zone)],
+        When: it => [el('code', it.when), el('div.quiet.small.zone', it.zone)],
         Kind: it => kindLink(it.task),
         'Last run': ({ runs: [last] }) => last && [outcome(last), ' ', ago(last.time)],
         'Next run': nextTime,
@@ -45,11 +46,12 @@ export const schedule = ({ id, live }) => [
   el('h1', `Schedule ${id}`),
   withOutcomes(outcome => live(schedulePath(id), it => [
     el('div.grid',
-      figure(`When (${it.zone})`, it.when),
+      figure('When', it.when),
+      figure('Time zone', it.zone),
       figure('Next run', nextTime(it)),
       figure('Kind', kindLink(it.task)),
-      figure('If missed', it.missed),
-      figure('Overlap', it.overlap)),
+      figure('Missed times', MISSED[it.missed]),
+      figure('Runs may overlap', it.overlap === 'skip' ? 'no' : 'yes')),
     actions(it),
     el('h2', 'Last runs'),
     table(it.runs, 'The schedule has not run yet.', {

@@ -31,6 +31,8 @@ final class CoordinationViews extends Views {
     join(join(mesh.openSession("ann", TestPeer.TIMEOUT)).lock("release").acquire(TestPeer.TIMEOUT));
     join(mesh.openSession("bob", TestPeer.TIMEOUT)).lock("release").acquire(TestPeer.TIMEOUT);
     look("locks", "locks", "ann since", "1. bob since");
+    browser.enter("prefix", "other");
+    browser.awaitText("No lock matches");
     pausesAndRunsASchedule();
     showsAndCancelsAGroup();
     findsEntriesOfTheMemory();
@@ -58,6 +60,12 @@ final class CoordinationViews extends Views {
     join(mesh.tasks().submit(Task.of("echo").group("import-2")));
     join(mesh.tasks().enqueue(Task.of("unattended").group("import-2")));
     look("task-groups?prefix=import-", "groups", "1 of 1 ended", "1 of 2 ended");
+    browser.open(page + "task-groups?prefix=import-1");
+    browser.awaitText("1 of 1 ended");
+    browser.press("open only");
+    browser.awaitText("No group matches");
+    browser.open(page + "task-groups?prefix=import-&open=true");
+    browser.awaitText("1 of 2 ended");
     browser.press("import-2");
     browser.awaitText("Cancel the open tasks");
     browser.takeScreenshots("group");
@@ -90,6 +98,7 @@ final class CoordinationViews extends Views {
     callTool("task_claim", "{'kinds':['review'],'wait':'40s'}");
     callTool("reserve_paths", "{'paths':['src/<api>/**']}");
     look("agents", "agents", "Swarm editors", "carla", "review:7", "src/<api>/** exclusive");
+    look("?prefix=review", "overview-agent", "carla agent runs 1");
     assertFalse(client.get("/v1/agents").body().toString().contains("session"));
     callTool("swarm_end", "{'swarmId':'editors'}");
     join(mesh.tasks().cancel("review:7"));
