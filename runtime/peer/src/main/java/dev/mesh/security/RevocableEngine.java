@@ -15,6 +15,9 @@ import javax.net.ssl.SSLSession;
  * A TLS engine that passes no data once the other end's key is revoked. It checks before each
  * record, because a trust manager sees neither open connections nor resumed sessions. One thread at
  * a time may use it.
+ *
+ * <p>Like the JDK's engine after a fatal alert, it throws once and is closed from then on. Pekko's
+ * TLS stage reads again while it handles the exception, so further ones would overflow its stack.
  */
 final class RevocableEngine extends SSLEngine {
   private final SSLEngine engine;
@@ -45,6 +48,9 @@ final class RevocableEngine extends SSLEngine {
   @Override
   public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] targets, int offset, int length)
       throws SSLException {
+    if (isRefused) {
+      return new SSLEngineResult(SSLEngineResult.Status.CLOSED, getHandshakeStatus(), 0, 0);
+    }
     check();
     SSLEngineResult result = engine.unwrap(source, targets, offset, length);
     if (!hasData && result.bytesProduced() > 0) {
@@ -52,6 +58,11 @@ final class RevocableEngine extends SSLEngine {
       hasData = true;
     }
     return result;
+  }
+
+  @Override
+  public boolean isInboundDone() {
+    return isRefused || engine.isInboundDone();
   }
 
   @SuppressWarnings("ReferenceEquality") // each change makes a new list
@@ -93,11 +104,6 @@ final class RevocableEngine extends SSLEngine {
   @Override
   public void closeInbound() throws SSLException {
     engine.closeInbound();
-  }
-
-  @Override
-  public boolean isInboundDone() {
-    return engine.isInboundDone();
   }
 
   @Override
