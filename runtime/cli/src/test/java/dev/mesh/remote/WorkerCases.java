@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.lock.RemoteLease;
@@ -103,6 +104,7 @@ abstract class WorkerCases extends RemoteFixture {
         });
     String id = mesh.submit(Task.of("fails").retries(5));
     assertEquals(Optional.of("no such account"), mesh.await(id, LONG).error());
+    assertTrue(mesh.describe(id).isPermanentFailure());
     for (int tooMany : List.of(300_000, 3_000_000)) {
       resultBytes.set(tooMany);
       mesh.retry(id);

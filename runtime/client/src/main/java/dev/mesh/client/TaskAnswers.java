@@ -33,7 +33,8 @@ public final class TaskAnswers {
             time(task, "ended")),
         text(task, "group"),
         list(task, "after", JsonNode::asText),
-        bytes(task, "payload").map(Bytes::wrap));
+        bytes(task, "payload").map(Bytes::wrap),
+        task.path("permanent").asBoolean());
   }
 
   private static ClientException tooOld() {

@@ -11,13 +11,16 @@ import java.util.Optional;
  * @param after the ids of the task's predecessors
  * @param payload the payload as it was submitted. Empty in listings, and if the mesh has dropped
  *     it: a task that ends without failing keeps a payload of at most 1 KiB
+ * @param isPermanentFailure whether the task has failed, and its handler has said that a retry
+ *     cannot help; see {@link PermanentFailure}
  */
 public record TaskDetails(
     TaskView view,
     Times times,
     Optional<String> group,
     List<String> after,
-    Optional<Bytes> payload) {
+    Optional<Bytes> payload,
+    boolean isPermanentFailure) {
 
   public TaskDetails {
     after = List.copyOf(after);

@@ -281,7 +281,7 @@ public final class FakeTasks implements Tasks {
         new TaskDetails.Times(
             Instant.EPOCH, task.timing().notBefore(), task.timing().deadline(), end, end);
     return new TaskDetails(
-        view, times, task.relations().group(), task.relations().after(), payload);
+        view, times, task.relations().group(), task.relations().after(), payload, false);
   }
 
   /** Sets the answer of {@link #counts()}, which does not follow from the submitted tasks. */

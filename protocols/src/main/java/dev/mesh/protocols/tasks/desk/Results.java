@@ -189,7 +189,9 @@ final class Results {
   }
 
   private void end(TaskRecord task, Result result, Status how, Bytes output, AfterCommit then) {
-    desk.end(task, result.token(), new End(how, output, result.startedAt(), desk.wall()), then);
+    boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
+    End end = new End(how, output, result.startedAt(), desk.wall(), isPermanent);
+    desk.end(task, result.token(), end, then);
   }
 
   private void suspend(Result result, Wait wait, AfterCommit then) {

@@ -111,16 +111,30 @@ public record TaskRecord(
    * @param output the result of a completed task, or the error of a failed task as UTF-8
    * @param startedAt the start time of the handler; 0 if it did not start, or if the task did not
    *     end with the handler's result
+   * @param isPermanent whether the task has failed, and its handler has said that a retry cannot
+   *     help
    */
-  public record End(Status status, Bytes output, long startedAt, long at) {
+  public record End(Status status, Bytes output, long startedAt, long at, boolean isPermanent) {
+    /** In the binary form, a permanent failure has this number in place of its status. */
+    private static final int PERMANENT = 0x80;
+
+    private static final List<Status> STATUSES = List.of(Status.values());
+
+    public End(Status status, Bytes output, long startedAt, long at) {
+      this(status, output, startedAt, at, false);
+    }
+
     void writeTo(BinaryWriter out) {
-      out.constant(status).bytes(output).i64(startedAt).i64(at);
+      out.u8(isPermanent ? PERMANENT : status.ordinal()).bytes(output).i64(startedAt).i64(at);
     }
 
     static End readFrom(BinaryReader in) {
-      Status status = in.constant(Status.values());
-      Bytes output = in.bytes();
-      return new End(status, output, in.i64(), in.i64());
+      int code = in.u8();
+      if (code != PERMANENT && code >= STATUSES.size()) {
+        throw new BinaryReader.MalformedException(code + " is not the status of an ended task");
+      }
+      Status status = code == PERMANENT ? Status.FAILED : STATUSES.get(code);
+      return new End(status, in.bytes(), in.i64(), in.i64(), code == PERMANENT);
     }
   }
 
@@ -242,7 +256,10 @@ public record TaskRecord(
   /** Returns a short record for lists: without payload and result, and with the latest error. */
   public TaskRecord brief() {
     Optional<End> shorter =
-        end.map(how -> new End(how.status(), briefOutput(how), how.startedAt(), how.at()));
+        end.map(
+            how ->
+                new End(
+                    how.status(), briefOutput(how), how.startedAt(), how.at(), how.isPermanent()));
     List<Note> notes = tries.notes();
     Tries latest =
         new Tries(

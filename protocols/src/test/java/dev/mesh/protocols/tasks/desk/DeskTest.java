@@ -170,6 +170,7 @@ class DeskTest {
     desk.submit("t", spec(0, 5, Long.MAX_VALUE), "");
     desk.end(A, desk.award(A), Outcome.PERMANENT_FAILURE, "no use");
     assertEquals(Status.FAILED, ended("t"));
+    assertTrue(desk.view("t").record().brief().end().orElseThrow().isPermanent());
   }
 
   @Test

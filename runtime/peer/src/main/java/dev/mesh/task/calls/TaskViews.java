@@ -74,7 +74,8 @@ public final class TaskViews {
             time(spec.deadline()),
             time(startedAt(task)),
             record.end().map(it -> Instant.ofEpochMilli(it.at())));
-    return new TaskDetails(view, times, spec.group(), spec.after().tasks(), payload);
+    boolean isPermanent = record.end().filter(End::isPermanent).isPresent();
+    return new TaskDetails(view, times, spec.group(), spec.after().tasks(), payload, isPermanent);
   }
 
   /** Converts a time of the ledger, which writes "never" as 0 or as the highest number. */

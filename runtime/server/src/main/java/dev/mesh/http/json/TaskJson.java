@@ -226,6 +226,9 @@ public final class TaskJson {
     ObjectNode json = write(task.view());
     task.group().ifPresent(group -> json.put("group", group));
     task.after().forEach(id -> json.withArrayProperty("after").add(id));
+    if (task.isPermanentFailure()) {
+      json.put("permanent", true);
+    }
     TaskDetails.Times times = task.times();
     json.put("submitted", times.submitted().toString());
     times.notBefore().ifPresent(time -> json.put("notBefore", time.toString()));
