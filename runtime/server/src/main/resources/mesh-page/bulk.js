@@ -23,13 +23,13 @@ export const forSelection = (selected, onDone) => ACTIONS.map(action =>
     return changeAll(tasks, action, report).finally(onDone);
   }));
 
-/** Makes the buttons for the tasks of a filter, on all pages. */
-export const forFilter = filter => ACTIONS.map(action => {
+/** Makes the buttons for the tasks of a filter, on all pages. One click changes up to `max` tasks. */
+export const forFilter = (filter, max = MAX_TASKS) => ACTIONS.map(action => {
   const states = action.states.filter(status => !filter.status || status === filter.status);
   return states.length > 0 && form(action.words(`all ${nameOf(states)}`), async (values, report) => {
-    const found = await find(filter, states);
-    const tasks = found.slice(0, MAX_TASKS);
-    const rest = found.length > MAX_TASKS ? ' More tasks match; press the button again for them.' : '';
+    const found = await find(filter, states, max);
+    const tasks = found.slice(0, max);
+    const rest = found.length > max ? ' More tasks match; press the button again for them.' : '';
     if (tasks.length === 0) return `No task of this filter is ${nameOf(states)}.`;
     if (!confirm(`${action.words(`${count(tasks, states)} ${scopeOf(filter)}`)}?${rest}`)) return '';
     return await changeAll(tasks, action, report) + rest;
@@ -47,15 +47,15 @@ const scopeOf = ({ kind, group, idPrefix, since, until }) => [
 ].filter(Boolean).join(' ') || 'of the whole mesh';
 
 /** Reads the oldest tasks of a filter, and stops when it has more than one click may change. */
-async function find(filter, states) {
+async function find(filter, states, max) {
   const found = new Map();
-  const since = filter.idPrefix ? null : filter.since ?? new Date(0).toISOString(); // orders the list by time
+  const since = filter.since ?? new Date(0).toISOString(); // orders the list by time
   for (const status of states) {
-    for (let after, hasMore = true; hasMore && found.size <= MAX_TASKS;) {
+    for (let after, hasMore = true; hasMore && found.size <= max;) {
       const page = await list({ ...filter, status, since, after, limit: PAGE });
       page.forEach(it => found.set(it.id, it));
       hasMore = page.length === PAGE;
-      after = hasMore && cursorOf(page.at(-1), filter);
+      after = hasMore && cursorOf(page.at(-1));
     }
   }
   return [...found.values()];

@@ -1,12 +1,15 @@
 // Draws a task with its predecessors and parent to the left, and its successors and children to the right.
 
 import { badge, el, symbolOf, toneOf } from './dom.js';
-import { isOpen, list, listAddress, parentOf, taskAddress, taskLink } from './taskapi.js';
+import { describe, isOpen, list, listAddress, parentOf, taskAddress, taskLink } from './taskapi.js';
 
 const MAX_IN_COLUMN = 10;
 const MAX_CHILDREN = 100;
 
-/** A task does not name its successors, so they are looked for among so many later tasks. */
+/** A task names up to so many successors that still wait for it. */
+const MAX_AWAITED_BY = 100;
+
+/** The mesh has no index of the other successors, so they are looked for among so many later tasks. */
 const MAX_LATER = 200;
 const PAUSE_MILLIS = 2000;
 const REFRESH_MILLIS = 10_000;
@@ -18,7 +21,7 @@ const BOX = { width: 176, height: 44, gapX: 44, gapY: 10, chars: 22 };
  * while a relative is open. Returns the function that takes each new state of the task.
  */
 export function followRelatives(element, onFound) {
-  const stateOf = it => [it.status, it.why, it.steps?.length].join();
+  const stateOf = it => [it.status, it.why, it.steps?.length, it.awaitedBy].join();
   const settled = new Map();
   let task;
   let dueAt;
@@ -48,7 +51,7 @@ async function relativesOf(task, settled) {
   async function read(id) {
     const [first] = settled.has(id) ? [settled.get(id)] : await list({ idPrefix: id, limit: 1 });
     if (first?.id !== id) return { id, status: 'not kept', isGone: true };
-    if (!isOpen(first) && first.status !== 'failed') settled.set(id, first);
+    if (!mayRun(first)) settled.set(id, first);
     return first;
   }
   const seen = new Set([task.id]);
@@ -62,30 +65,43 @@ async function relativesOf(task, settled) {
     Promise.all(column([...others, ...tasks.flatMap(it => it.after ?? []).map(id => ({ id }))]).map(it => read(it.id)));
   const [derived, later, parent] = await Promise.all([
     list({ idPrefix: `${task.id}:`, limit: MAX_CHILDREN }),
-    list({ group: task.group, since: task.submitted, limit: MAX_LATER }),
+    list({ since: task.submitted, limit: MAX_LATER }),
     parentOf(task.id) && read(parentOf(task.id)),
   ]);
-  const behind = tasks => column([...derived, ...later].filter(it => tasks.some(earlier => linkOf(earlier, it))));
+  const mayLackSuccessors = later.length === MAX_LATER;
+  const ofGroup = mayLackSuccessors && task.group ? await list({ group: task.group, since: task.submitted, limit: MAX_LATER }) : [];
+  const known = new Map([...derived, ...later, ...ofGroup].map(it => [it.id, it]));
+  const withWaiters = it => mayLackSuccessors && it !== task && mayRun(it) ? describe(it.id) : it;
+  async function behind(tasks) {
+    const waiting = (await Promise.all(tasks.map(withWaiters))).flatMap(it => it.awaitedBy ?? []).map(id => ({ id }));
+    const found = [...known.values()].filter(it => tasks.some(earlier => linkOf(earlier, it)));
+    return Promise.all(column([...found, ...waiting]).map(it => known.get(it.id) ?? read(it.id)));
+  }
   const left = await before([task], parent && !parent.isGone ? [parent] : []);
-  const right = behind([task]);
-  const columns = [await before(left), left, [task], right, behind(right)].filter(it => it.length > 0);
+  const right = await behind([task]);
+  const columns = [await before(left), left, [task], right, await behind(right)].filter(it => it.length > 0);
   const children = derived.filter(it => parentOf(it.id) === task.id);
-  return { columns, children, isCut: isCut || derived.length === MAX_CHILDREN, mayLackSuccessors: later.length === MAX_LATER };
+  return { columns, children, isCut: isCut || derived.length === MAX_CHILDREN, mayLackSuccessors };
 }
 
+const mayRun = task => isOpen(task) || task.status === 'failed';
 const linkOf = (from, to) => to.after?.includes(from.id) ? 'waits' : parentOf(to.id) === from.id && 'started';
 
 export function graph(task, { problem, columns, children, isCut, mayLackSuccessors }) {
   if (problem) return [el('h2', 'Related tasks'), el('p.card', badge(problem, 'bad'))];
-  return columns.length > 1 && [
+  const later = `the next ${MAX_LATER} tasks${task.group ? ' of the mesh and of its group' : ''}`;
+  const isDrawn = columns.length > 1;
+  const all = (title, ids = []) => isCut && ids.length > 0 && el('p.small', title, ids.map(id => [' ', taskLink(id)]));
+  return (isDrawn || mayLackSuccessors && !isOpen(task)) && [
     el('h2', 'Related tasks'),
-    el('div.card.relatives', drawing(task, columns)),
+    isDrawn && el('div.card.relatives', drawing(task, columns)),
     el('p.quiet.small',
-      'A task waits for those to its left. A dashed line leads to a child.',
-      mayLackSuccessors && ` Successors were looked for only among the next ${MAX_LATER} tasks.`,
+      isDrawn ? 'A task waits for those to its left. A dashed line leads to a child.' : 'None was found.',
+      mayLackSuccessors && ` Successors that no longer wait were looked for only among ${later}.`,
       isCut && ' Not all related tasks are drawn.',
       children.length > 0 && [' ', el('a', { href: listAddress({ idPrefix: `${task.id}:` }) }, 'List all children')]),
-    isCut && task.after?.length > 0 && el('p.small', 'All predecessors:', task.after.map(id => [' ', taskLink(id)])),
+    all('All predecessors:', task.after),
+    all(`${task.awaitedBy?.length === MAX_AWAITED_BY ? `The first ${MAX_AWAITED_BY}` : 'All'} waiting successors:`, task.awaitedBy),
   ];
 }
 

@@ -3,7 +3,7 @@
 import { badge, el, field, fill, form, time } from './dom.js';
 import { followRelatives, graph } from './graph.js';
 import { error, output, result } from './output.js';
-import { between, cancel, isOpen, listAddress, retry, signal, taskPath } from './taskapi.js';
+import { attemptOf, between, cancel, isOpen, listAddress, retry, signal, taskPath } from './taskapi.js';
 import { timeline } from './timeline.js';
 
 export function task({ id, live }) {
@@ -44,6 +44,7 @@ function summary(it) {
   return el('div.card',
     el('p.large', badge(it.status)),
     it.why && el('p', el('strong', 'Why it waits: '), output(it.why)),
+    it.permanent && el('p', 'Its handler has said that a retry cannot help.'),
     it.progress && el('p', el('strong', 'Progress: '), output(it.progress)),
     el('dl.facts',
       fact('Kind', el('a', { href: listAddress({ kind: it.kind }) }, it.kind)),
@@ -54,7 +55,8 @@ function summary(it) {
       fact('Started', time(it.started)),
       fact('Ended', time(it.ended)),
       fact('Run time', it.started && it.ended && between(it.started, it.ended)),
-      fact('Attempt', it.peer && `${it.attempt} at ${it.peer}`),
+      fact('Attempt', it.peer && `${attemptOf(it)} at ${it.peer}`),
+      fact('Wake-ups', it.wakeUps && `${it.wakeUps}`),
       fact('Fencing token', it.peer && `${it.token}`)));
 }
 

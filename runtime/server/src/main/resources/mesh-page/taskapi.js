@@ -14,14 +14,18 @@ export const listAddress = filter => `#/tasks?${search(filter)}`;
 export const taskAddress = id => `#/tasks/${id}`;
 export const taskLink = id => el('a', { href: taskAddress(id) }, id);
 
-/** Returns the place after a task in a list. Only a search for the start of an id is ordered by id. */
-export const cursorOf = (task, { idPrefix }) => idPrefix ? task.id : `${Date.parse(task.submitted)}~${task.id}`;
+/** Returns the place after a task in a list that is ordered by time. */
+export const cursorOf = task => `${Date.parse(task.submitted)}~${task.id}`;
+
+/** Returns the attempt of a task or of an event. The wake-up of a workflow begins no new one. */
+export const attemptOf = ({ attempt, wakeUps = 0 }) => attempt - wakeUps;
 
 /** Returns the id from which the mesh may have derived this one, as it does for children. */
 export const parentOf = id => /^(.+):[^:]+$/.exec(id)?.[1];
 
 export const isOpen = task => OPEN.includes(task.status);
 export const list = filter => call('GET', listPath(filter));
+export const describe = id => call('GET', taskPath(id));
 export const cancel = async id => (await call('DELETE', taskPath(id))).status === 'cancelled';
 export const retry = async id => Boolean(await call('POST', `${taskPath(id)}/retry`));
 

@@ -22,7 +22,7 @@ export function tasks({ query, live }) {
     filters(filter),
     el('div.row.actions', rows.actions, forFilter(filter)),
     rows.element,
-    live(listPath({ ...filter, newestFirst: !filter.idPrefix, after, limit: PAGE }), rows.update),
+    live(listPath({ ...filter, newestFirst: true, after, limit: PAGE }), rows.update),
     el('h2', 'Submit a task'),
     form('Submit', async values => location.assign(taskAddress((await call('POST', '/v1/tasks', values)).id)),
       field('Kind', { name: 'kind', value: 'echo', required: true }),
@@ -43,6 +43,7 @@ function tabs(filter, live) {
   }
   const showWithSum = counts => show({
     ...counts,
+    running: counts.running && counts.running - counts.awarded, // the mesh counts the awarded tasks in both
     all: ['open', 'queued', 'running', ...ENDS].reduce((sum, state) => sum + (counts[state] ?? 0), 0),
   });
   show();
@@ -53,19 +54,17 @@ function tabs(filter, live) {
 }
 
 function filters(filter) {
-  const { status, group } = filter;
   const name = (label, key) => field(label, { name: key, value: filter[key], pattern: ID_PATTERN });
   const moment = (label, key) => field(label, { name: key, value: filter[key], placeholder: '2h, or a date' });
-  const apply = ({ ofKind, group, since, until }) =>
-    location.assign(listAddress({ status, kind: ofKind, group, since: toUtc(since), until: toUtc(until) }));
-  return el('div.row.spread.filters',
+  const apply = ({ ofKind, group, idPrefix, since, until }) => location.assign(
+    listAddress({ status: filter.status, kind: ofKind, group, idPrefix, since: toUtc(since), until: toUtc(until) }));
+  return el('div.row.filters',
     form('Filter', apply,
       field('Kind', { name: 'ofKind', value: filter.kind, pattern: ID_PATTERN }),
       name('Group', 'group'),
+      name('Id starts with', 'idPrefix'),
       moment('Submitted since', 'since'),
-      moment('and before', 'until')),
-    form('Find', ({ idPrefix }) => location.assign(listAddress({ status, group, idPrefix })),
-      name('Id starts with', 'idPrefix')));
+      moment('and before', 'until')));
 }
 
 /** Converts a date, which is local unless it names a zone. Leaves a duration to the peer. */
@@ -93,13 +92,13 @@ function selectableRows(filter, after) {
     const box = (label, ids) => el('input', { type: 'checkbox', name: label, 'aria-label': label, onchange: select(ids) });
     const pages = () => el('span.pages',
       after && el('a', { href: listAddress(filter) }, 'First page'),
-      more && el('a', { href: listAddress({ ...filter, after: cursorOf(page.at(-1), filter) }) }, 'Next page'));
+      more && el('a', { href: listAddress({ ...filter, after: cursorOf(page.at(-1)) }) }, 'Next page'));
     fill(element,
       page.length > 0 && el('p.row.quiet',
         el('label.inline', box('Select all rows', page.map(it => it.id)), 'Select all rows'),
         el('span.small', { role: 'status' }, selected.size > 0
           ? `${selected.size} selected. The rows stay in place meanwhile.`
-          : filter.idPrefix ? 'In the order of ids' : 'Newest first'),
+          : 'Newest first'),
         pages()),
       table(page, 'No task matches.', {
         Task: it => el('div.pick', box(`Select ${it.id}`, [it.id]), taskLink(it.id)),

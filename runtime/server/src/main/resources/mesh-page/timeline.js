@@ -2,26 +2,34 @@
 
 import { badge, el, time } from './dom.js';
 import { error, headline, output } from './output.js';
-import { between, taskLink } from './taskapi.js';
-
-/** Among equal times, a step comes after the start of its attempt and before the end. */
-const [START, STEP, END] = [0, 1, 2];
+import { attemptOf, between, taskLink } from './taskapi.js';
 
 export function timeline(task, children) {
   const { history, steps = [] } = task;
   const starts = startsOf(steps);
   const named = new Set(starts.values());
   const childOf = entry => taskLink(starts.get(entry) ?? task.id + entry.slice(entry.indexOf(':')));
-  const events = [
-    ...history.map(ofHistory),
+  const events = merge(history.map(ofHistory), [
     ...children.filter(it => !named.has(it.id)).map(it =>
-      ({ time: it.submitted, rank: STEP, title: [badge('started', 'busy'), ' ', taskLink(it.id)] })),
-    ...steps.map(it => ({ time: it.time, rank: STEP, ...ofStep(it, childOf) })).filter(it => it.title),
-  ].sort((a, b) => Date.parse(a.time) - Date.parse(b.time) || a.rank - b.rank);
+      ({ time: it.submitted, title: [badge('started', 'busy'), ' ', taskLink(it.id)] })),
+    ...steps.map(it => ({ time: it.time, ...ofStep(it, childOf) })).filter(it => it.title),
+  ]);
   return el('ol.timeline', events.map((it, i) => el('li',
     it.title,
     el('span.quiet.small.when', time(it.time), i > 0 && ` · +${between(events[0].time, it.time)}`),
     it.detail)));
+}
+
+/** Puts steps into the history, which keeps its order. At equal times, a step is after a start and before an end. */
+function merge(history, steps) {
+  const at = it => Date.parse(it.time);
+  const left = steps.sort((a, b) => at(a) - at(b));
+  const events = [];
+  for (const event of history) {
+    while (left.length > 0 && at(left[0]) < at(event) + (event.isEnd ? 1 : 0)) events.push(left.shift());
+    events.push(event);
+  }
+  return [...events, ...left];
 }
 
 /** Maps the entry of each named child to the child's id, unless the preview has cut the id. */
@@ -29,16 +37,19 @@ const startsOf = steps => new Map(steps
   .filter(it => it.name.startsWith('start:child:') && it.preview?.includes(' '))
   .map(it => [it.name.slice('start:'.length), it.preview.split(' ')[0]]));
 
-function ofHistory({ time, status, attempt, peer, note }) {
+function ofHistory(event, index, history) {
+  const { time, status, peer, note } = event;
+  const attempt = attemptOf(event);
   const where = peer && ` at ${peer}`;
   if (status !== 'queued') {
-    const rank = ['awarded', 'running'].includes(status) ? START : END;
-    const detail = note && el('pre', headline(note));
-    return { time, rank, detail, title: [badge(status), attempt > 0 && `, attempt ${attempt}`, where] };
+    // The page has the error of the last event in a box of its own.
+    const detail = note && (index < history.length - 1 ? error(note) : el('pre', headline(note)));
+    const isEnd = !['awarded', 'running'].includes(status);
+    return { time, isEnd, detail, title: [badge(status), attempt > 0 && `, attempt ${attempt}`, where] };
   }
   return attempt > 0
-    ? { time, rank: END, title: [badge(`attempt ${attempt} ended`, 'warn'), where], detail: note && error(note) }
-    : { time, rank: START, title: badge(note ?? status) };
+    ? { time, isEnd: true, title: [badge(`attempt ${attempt} ended`, 'warn'), where], detail: note && error(note) }
+    : { time, title: badge(note ?? status) };
 }
 
 /** Puts an entry of the history into words. StepNames.java lists the entries. */

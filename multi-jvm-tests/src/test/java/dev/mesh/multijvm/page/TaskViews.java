@@ -7,10 +7,12 @@ import dev.mesh.multijvm.support.Browser;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,7 +31,10 @@ final class TaskViews extends Views {
     explainsARunningTask(mesh);
     followsAWorkflowAndSendsItsSignal();
     showsTheOutputOfAFailedCommand();
+    listsAttemptsAcrossARetryByHand();
+    findsWaitingSuccessorsBehindManyTasks();
     changesOnlyTheChosenTasks();
+    stopsABulkChangeAtItsCap();
   }
 
   private void submitsATaskAndShowsItsResultAsText() {
@@ -81,7 +86,8 @@ final class TaskViews extends Views {
         "visa",
         "postcard");
     browser.enter("value", "<b>yes</b>");
-    browser.awaitText("Result\n", "signal approval", "<b>yes</b>");
+    browser.awaitText(
+        "Result\n", "signal approval", "<b>yes</b>", "Attempt\n1 at", "completed, attempt 1");
     assertEquals("<b>yes</b>", join(mesh.tasks().get("trip")).result().orElseThrow().asUtf8());
   }
 
@@ -97,12 +103,77 @@ final class TaskViews extends Views {
         {"stdout":"10%\\r\\u001b[32m<b>built</b>\\u001b[0m 3 files","stderr":"\\u001b[1;31mno\\u001b[m rule"}""";
     mesh.tasks().handle("make", task -> CompletableFuture.failedStage(new PermanentFailure(error)));
     join(mesh.tasks().enqueue(Task.of("make").id("make").payload("all")));
-    look("tasks/make", "failed-command", "Standard output", "\n<b>built</b> 3 files", "no rule");
+    look(
+        "tasks/make",
+        "failed-command",
+        "Standard output",
+        "\n<b>built</b> 3 files",
+        "no rule",
+        "a retry cannot help");
     join(mesh.tasks().pause("make"));
     browser.press("Run again");
     browser.awaitText("Why it waits");
     join(mesh.tasks().cancel("make"));
     join(mesh.tasks().resume("make"));
+  }
+
+  private void listsAttemptsAcrossARetryByHand() throws IOException {
+    mesh.tasks()
+        .handle(
+            "ping",
+            task -> CompletableFuture.failedStage(new IOException("no answer " + task.attempt())));
+    Duration pause = Duration.ofMillis(1);
+    join(mesh.tasks().enqueue(Task.of("ping").id("ping").retries(16).backoff(pause, pause)));
+    browser.open(page + "tasks/ping");
+    browser.awaitText("failed, attempt 17");
+    browser.press("Run again");
+    look(
+        "tasks/ping",
+        "attempts",
+        "awarded, attempt 1 ",
+        "no answer 5\n",
+        "3 attempts are no longer listed",
+        "failed, attempt 17",
+        "run again by hand",
+        "failed, attempt 34");
+  }
+
+  private void findsWaitingSuccessorsBehindManyTasks() throws IOException {
+    join(mesh.tasks().enqueue(Task.of("dig").id("cellar")));
+    join(
+        mesh.tasks()
+            .enqueueAll(
+                IntStream.range(0, 200)
+                    .mapToObj(i -> Task.of("dig").id("hole-" + i).group("site"))
+                    .toList()));
+    join(mesh.tasks().enqueue(Task.of("echo").id("walls").after("cellar")));
+    join(mesh.tasks().enqueue(Task.of("echo").id("roof").after("walls")));
+    look("tasks/cellar", "successors", "walls", "roof", "only among the next 200 tasks");
+    assertEquals(
+        List.of("walls"), join(mesh.tasks().describe("cellar", Duration.ZERO)).awaitedBy());
+    List.of("roof", "walls", "cellar").forEach(id -> join(mesh.tasks().cancel(id)));
+    join(mesh.tasks().cancelGroup("site"));
+  }
+
+  private void stopsABulkChangeAtItsCap() {
+    join(
+        mesh.tasks()
+            .enqueueAll(
+                IntStream.range(0, 3).mapToObj(i -> Task.of("sweep").id("yard-" + i)).toList()));
+    browser.open(page + "tasks?idPrefix=yard-");
+    browser.awaitText("yard-2");
+    browser.run(
+        """
+        return import('./page/bulk.js').then(({ forFilter }) => document.querySelector('.actions')
+          .replaceChildren(...forFilter({ idPrefix: 'yard-', status: 'queued' }, 2).filter(Boolean)))""");
+    browser.press("Cancel all queued");
+    browser.confirm();
+    browser.awaitText("Done: 2 of 2. More tasks match");
+    TaskSearch left = TaskSearch.all().kind("sweep").status(TaskStatus.QUEUED);
+    assertEquals(1, join(mesh.tasks().search(left)).tasks().size());
+    browser.press("Cancel all queued");
+    browser.confirm();
+    browser.awaitText("Done: 1 of 1.");
   }
 
   private void changesOnlyTheChosenTasks() throws IOException {
@@ -117,7 +188,7 @@ final class TaskViews extends Views {
     join(tasks.awaitGroup("night", TestPeer.TIMEOUT));
     join(tasks.awaitGroup("day", TestPeer.TIMEOUT));
     join(tasks.pause("flaky"));
-    look("tasks?status=failed&kind=flaky", "tasks", "the server is down", "failed 63");
+    look("tasks?status=failed&kind=flaky", "tasks", "the server is down", "failed 63", "awarded 0");
     browser.press("Next page");
     browser.awaitText("First page", "the server is down");
     browser.enter("group", "night");
@@ -135,10 +206,12 @@ final class TaskViews extends Views {
   }
 
   private void changesOnlyTheSelectedRows() {
-    browser.open(page + "tasks?group=day");
-    browser.awaitText("failed 3");
+    browser.open(page + "tasks?kind=flaky&since=1h");
+    browser.awaitText("Next page");
     browser.enter("idPrefix", "report-6");
-    browser.awaitText("In the order of ids", "report-62");
+    browser.awaitText("Newest first", "report-62", "report-6\n");
+    browser.open(page + "tasks?group=day");
+    browser.awaitText("failed 3", "report-62");
     browser.enter("Select report-61", " ");
     browser.press("Run selected again");
     browser.confirm();

@@ -95,6 +95,11 @@ public final class Browser implements AutoCloseable {
     driver.findElement(By.name(field)).sendKeys(text, Keys.ENTER);
   }
 
+  /** Runs a script in the page, and waits for the promise that it returns. */
+  public void run(String script) {
+    driver.executeScript(script);
+  }
+
   public void confirm() {
     await()
         .atMost(TestPeer.TIMEOUT)

@@ -37,16 +37,23 @@ public sealed interface Answer {
    * The current state of a task.
    *
    * @param existing whether the ledger had the task before this call
+   * @param awaitedBy the first tasks that still wait for this one; only if the call asks for the
+   *     payload
    */
-  record Found(long call, TaskView task, boolean existing) implements Answer {}
+  record Found(long call, TaskView task, boolean existing, List<String> awaitedBy)
+      implements Answer {
+    public Found(long call, TaskView task, boolean existing) {
+      this(call, task, existing, List.of());
+    }
+  }
 
   /**
    * The tasks that match a {@link Call.ListTasks}, in the order of its filter.
    *
-   * @param isCut whether the list was truncated to fit into a message. To get the rest, ask for the
-   *     tasks that follow the last listed one
+   * @param cutAfter the place at which the list was cut, to fit into a message or to bound the work
+   *     for it. To get the rest, ask for the tasks that follow this place
    */
-  record Listed(long call, List<TaskView> tasks, boolean isCut) implements Answer {
+  record Listed(long call, List<TaskView> tasks, Optional<ListKey> cutAfter) implements Answer {
     /** The size after which a list is cut, so that it fits into a message. */
     private static final int MAX_BYTES = 256 * 1024;
 
@@ -57,26 +64,37 @@ public sealed interface Answer {
       while (count < tasks.size() && bytes < MAX_BYTES) {
         bytes += tasks.get(count++).bytes();
       }
-      return new Listed(call, tasks.subList(0, count), count < tasks.size());
+      return count == tasks.size()
+          ? new Listed(call, tasks, Optional.empty())
+          : new Listed(call, tasks.subList(0, count), Optional.of(keyOf(tasks.get(count - 1))));
+    }
+
+    public boolean isCut() {
+      return cutAfter.isPresent();
+    }
+
+    /** Returns the list of a search that has not looked beyond {@code end}. */
+    public Listed endingAt(ListKey end, Call.Filter filter) {
+      Listed cut = merge(List.of(this, new Listed(call, List.of(), Optional.of(end))), filter);
+      return new Listed(call, cut.tasks, cut.cutAfter);
     }
 
     /** Merges the answers of several ledgers. The list ends where the first cut answer ends. */
     public static Listed merge(List<Listed> parts, Call.Filter filter) {
-      Comparator<TaskView> order =
-          Comparator.comparing(task -> ListKey.of(task.record()), filter.order());
-      Optional<TaskView> cut =
-          parts.stream()
-              .filter(Listed::isCut)
-              .map(it -> it.tasks.get(it.tasks.size() - 1))
-              .min(order);
+      Comparator<ListKey> order = filter.order();
+      Optional<ListKey> cut = parts.stream().flatMap(it -> it.cutAfter.stream()).min(order);
       List<TaskView> first =
           parts.stream()
               .flatMap(part -> part.tasks.stream())
-              .filter(task -> cut.isEmpty() || order.compare(task, cut.get()) <= 0)
-              .sorted(order)
+              .filter(task -> cut.isEmpty() || order.compare(keyOf(task), cut.get()) <= 0)
+              .sorted(Comparator.comparing(Listed::keyOf, order))
               .limit(filter.limit())
               .toList();
-      return new Listed(0, first, cut.isPresent() && first.size() < filter.limit());
+      return new Listed(0, first, cut.filter(any -> first.size() < filter.limit()));
+    }
+
+    private static ListKey keyOf(TaskView task) {
+      return ListKey.of(task.record());
     }
   }
 
@@ -110,14 +128,17 @@ public sealed interface Answer {
    * @param oldestWaitMillis for how long the longest-waiting task has lacked only a worker or a
    *     permit; 0 if there is no such task
    * @param usedShare how much of the kind's share of the disk its open tasks take, from 0 to 1
+   * @param awarded the held tasks whose handlers have not started
    */
-  record KindCounts(String kind, Counts counts, long oldestWaitMillis, double usedShare) {
+  record KindCounts(
+      String kind, Counts counts, long oldestWaitMillis, double usedShare, long awarded) {
     KindCounts plus(KindCounts other) {
       return new KindCounts(
           kind,
           counts.plus(other.counts),
           Math.max(oldestWaitMillis, other.oldestWaitMillis),
-          Math.max(usedShare, other.usedShare));
+          Math.max(usedShare, other.usedShare),
+          awarded + other.awarded);
     }
   }
 

@@ -219,7 +219,7 @@ public sealed interface Call {
    * @param phase only tasks in this phase
    * @param after the id of the task after which the list goes on
    * @param group only tasks of this task group
-   * @param idPrefix only tasks whose ids start with this text; empty in a list by time
+   * @param idPrefix only tasks whose ids start with this text
    * @param byTime empty for a list in the order of the ids
    */
   record Filter(

@@ -1,5 +1,7 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.Comparator;
 
@@ -16,5 +18,13 @@ public record ListKey(long submittedAt, String id) {
 
   public static ListKey of(TaskRecord task) {
     return new ListKey(task.submittedAt(), task.id());
+  }
+
+  void writeTo(BinaryWriter out) {
+    out.i64(submittedAt).text(id);
+  }
+
+  static ListKey readFrom(BinaryReader in) {
+    return new ListKey(in.i64(), in.text());
   }
 }

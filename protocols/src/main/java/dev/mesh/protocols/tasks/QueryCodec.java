@@ -77,7 +77,7 @@ final class QueryCodec {
 
   private static void write(Answer.KindCounts it, BinaryWriter out) {
     it.counts().writeTo(out.text(it.kind()));
-    out.i64(it.oldestWaitMillis()).i64(Double.doubleToLongBits(it.usedShare()));
+    out.i64(it.oldestWaitMillis()).i64(Double.doubleToLongBits(it.usedShare())).i64(it.awarded());
   }
 
   static Answer.Counted readCounted(long call, BinaryReader in) {
@@ -90,6 +90,6 @@ final class QueryCodec {
 
   private static Answer.KindCounts readKind(BinaryReader in) {
     return new Answer.KindCounts(
-        in.text(), Counts.readFrom(in), in.i64(), Double.longBitsToDouble(in.i64()));
+        in.text(), Counts.readFrom(in), in.i64(), Double.longBitsToDouble(in.i64()), in.i64());
   }
 }

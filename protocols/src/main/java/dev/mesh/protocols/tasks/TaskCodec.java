@@ -187,9 +187,10 @@ public final class TaskCodec {
     } else if (answer instanceof Answer.Found it) {
       out.u8(FOUND).i64(it.call()).flag(it.existing());
       write(it.task().withPreviews(), out);
+      out.texts(it.awaitedBy());
     } else if (answer instanceof Answer.Listed it) {
-      out.u8(LISTED).i64(it.call()).flag(it.isCut());
-      out.list(it.tasks(), TaskCodec::write);
+      out.u8(LISTED).i64(it.call()).list(it.tasks(), TaskCodec::write);
+      out.optional(it.cutAfter(), ListKey::writeTo);
     } else if (answer instanceof Answer.Ready it) {
       out.u8(READY)
           .i64(it.call())
@@ -226,12 +227,10 @@ public final class TaskCodec {
       case TAKEN -> new Answer.Taken(call);
       case FOUND -> {
         boolean existing = in.flag();
-        yield new Answer.Found(call, readView(in), existing);
+        yield new Answer.Found(call, readView(in), existing, in.texts());
       }
-      case LISTED -> {
-        boolean isCut = in.flag();
-        yield new Answer.Listed(call, in.list(TaskCodec::readView), isCut);
-      }
+      case LISTED ->
+          new Answer.Listed(call, in.list(TaskCodec::readView), in.optional(ListKey::readFrom));
       case REFUSED -> new Answer.Refused(call, in.constant(Reason.values()), in.text());
       case CLAIMED -> new Answer.Claimed(call, in.list(TaskCodec::readAward));
       case FOUND_GROUP -> new Answer.FoundGroup(call, TaskGroup.readFrom(in));

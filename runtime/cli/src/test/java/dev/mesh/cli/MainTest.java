@@ -120,6 +120,8 @@ class MainTest extends CommandTest {
     assertEquals(0, mesh("tasks", "--json"));
     lines = printed().lines().toList();
     assertEquals(List.of("t0", "t1", "t2"), ids(lines));
+    assertEquals(0, mesh("tasks", "--id-prefix", "t2", "--kind", "echo", "--json"));
+    assertEquals(List.of("t2"), ids(printed().lines().toList()));
     assertEquals(0, mesh("peers"));
     String peers = printed();
     assertTrue(peers.contains("cpu=0.5 queued=0"), peers);

@@ -34,7 +34,8 @@ public final class TaskAnswers {
         text(task, "group"),
         list(task, "after", JsonNode::asText),
         bytes(task, "payload").map(Bytes::wrap),
-        task.path("permanent").asBoolean());
+        task.path("permanent").asBoolean(),
+        list(task, "awaitedBy", JsonNode::asText));
   }
 
   private static ClientException tooOld() {
@@ -51,7 +52,8 @@ public final class TaskAnswers {
             peer(task),
             task.path("attempt").asInt(),
             task.path("token").asLong(),
-            text(task, "progress")),
+            text(task, "progress"),
+            task.path("wakeUps").asInt()),
         new TaskView.Output(
             bytes(task, "result").map(Bytes::wrap),
             text(task, "error"),
@@ -75,7 +77,8 @@ public final class TaskAnswers {
         status(entry),
         peer(entry),
         entry.path("attempt").asInt(),
-        entry.path("note").asText());
+        entry.path("note").asText(),
+        entry.path("wakeUps").asInt());
   }
 
   static TaskCounts counts(JsonNode counts) {
@@ -98,7 +101,8 @@ public final class TaskAnswers {
             kind.path("completed").asLong(),
             kind.path("failed").asLong(),
             kind.path("cancelled").asLong(),
-            kind.path("expired").asLong()),
+            kind.path("expired").asLong(),
+            kind.path("awarded").asLong()),
         new TaskCounts.Totals(
             totals.path("completed").asLong(),
             totals.path("failed").asLong(),

@@ -42,10 +42,23 @@ public record TaskCounts(List<Kind> kinds, Retention retention) {
    * The tasks that the mesh has now. Ended tasks count for as long as they are kept.
    *
    * @param running the tasks that workers hold, awarded or running
+   * @param awarded those of them whose handlers have not started
    */
   public record States(
-      long queued, long running, long completed, long failed, long cancelled, long expired) {
+      long queued,
+      long running,
+      long completed,
+      long failed,
+      long cancelled,
+      long expired,
+      long awarded) {
     public static final States NONE = new States(0, 0, 0, 0, 0, 0);
+
+    /** Creates counts in which the handlers of all held tasks have started. */
+    public States(
+        long queued, long running, long completed, long failed, long cancelled, long expired) {
+      this(queued, running, completed, failed, cancelled, expired, 0);
+    }
 
     /** Returns the number of tasks that wait or run. */
     public long open() {
@@ -59,7 +72,8 @@ public record TaskCounts(List<Kind> kinds, Retention retention) {
           completed + other.completed,
           failed + other.failed,
           cancelled + other.cancelled,
-          expired + other.expired);
+          expired + other.expired,
+          awarded + other.awarded);
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Optional;
  *     it: a task that ends without failing keeps a payload of at most 1 KiB
  * @param isPermanentFailure whether the task has failed, and its handler has said that a retry
  *     cannot help; see {@link PermanentFailure}
+ * @param awaitedBy the ids of the first 100 tasks that still wait for this one; empty in listings
  */
 public record TaskDetails(
     TaskView view,
@@ -20,10 +21,12 @@ public record TaskDetails(
     Optional<String> group,
     List<String> after,
     Optional<Bytes> payload,
-    boolean isPermanentFailure) {
+    boolean isPermanentFailure,
+    List<String> awaitedBy) {
 
   public TaskDetails {
     after = List.copyOf(after);
+    awaitedBy = List.copyOf(awaitedBy);
   }
 
   /**

@@ -15,8 +15,7 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>A search with a kind, a time or {@link #newestFirst} is ordered by the time of submission. Any
- * other search is ordered by id, and only such a search can have an {@link #idPrefix}. An invalid
- * value throws an {@link InvalidTaskException}.
+ * other search is ordered by id. An invalid value throws an {@link InvalidTaskException}.
  */
 public record TaskSearch(
     Optional<TaskStatus> status,
@@ -35,11 +34,6 @@ public record TaskSearch(
     group.ifPresent(Task::checkGroup);
     idPrefix.ifPresent(TaskChecks::checkIdPrefix);
     TaskChecks.checkRange("limit", limit, 1, Tasks.MAX_LIST);
-    if (idPrefix.isPresent() && isOrderedByTime(kind, submitted, isNewestFirst)) {
-      throw new InvalidTaskException(
-          "a search for ids that start with '%s' is ordered by id; leave out kind, since, until and newestFirst"
-              .formatted(TaskChecks.brief(idPrefix.get())));
-    }
   }
 
   /** Creates a search for tasks with any ids. */
@@ -151,10 +145,6 @@ public record TaskSearch(
 
   /** Returns whether the tasks are ordered by the time of submission, and not by id. */
   public boolean isOrderedByTime() {
-    return isOrderedByTime(kind, submitted, isNewestFirst);
-  }
-
-  private static boolean isOrderedByTime(Optional<String> kind, Span span, boolean isNewestFirst) {
-    return kind.isPresent() || !span.equals(Span.ALWAYS) || isNewestFirst;
+    return kind.isPresent() || !submitted.equals(Span.ALWAYS) || isNewestFirst;
   }
 }

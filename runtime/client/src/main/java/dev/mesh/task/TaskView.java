@@ -63,12 +63,20 @@ public record TaskView(
    * The latest attempt to run a task.
    *
    * @param peer the peer that runs the task, or the last one that did
-   * @param number from 1; 0 before the first attempt
+   * @param number counts the runs of the handler, from 1; 0 before the first run
    * @param token the fencing token; 0 before the first attempt. Tokens only grow
    * @param progress the latest note of the running handler
+   * @param wakeUps how many of these runs only went on after a wait in {@link DurableSteps}. The
+   *     page and the command line show {@code number - wakeUps} as the attempt
    */
-  public record Attempt(Optional<PeerId> peer, int number, long token, Optional<String> progress) {
+  public record Attempt(
+      Optional<PeerId> peer, int number, long token, Optional<String> progress, int wakeUps) {
     public static final Attempt NONE = new Attempt(Optional.empty(), 0, 0, Optional.empty());
+
+    /** Creates the attempt of a task that was never woken. */
+    public Attempt(Optional<PeerId> peer, int number, long token, Optional<String> progress) {
+      this(peer, number, token, progress, 0);
+    }
   }
 
   /**
@@ -95,9 +103,20 @@ public record TaskView(
    *
    * @param peer the peer that took part, if any
    * @param note an error or a reason; may be empty
+   * @param wakeUps see {@link Attempt}
    */
   public record Entry(
-      Instant time, TaskStatus status, Optional<PeerId> peer, int attempt, String note) {}
+      Instant time,
+      TaskStatus status,
+      Optional<PeerId> peer,
+      int attempt,
+      String note,
+      int wakeUps) {
+    /** Creates an event of a task that was never woken. */
+    public Entry(Instant time, TaskStatus status, Optional<PeerId> peer, int attempt, String note) {
+      this(time, status, peer, attempt, note, 0);
+    }
+  }
 
   /** Returns the state of a task that was submitted just now. */
   public static TaskView submitted(String id, String kind) {

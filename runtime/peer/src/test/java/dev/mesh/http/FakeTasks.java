@@ -265,6 +265,7 @@ public final class FakeTasks implements Tasks {
           List<TaskDetails> all =
               matching(new Query(search.status(), search.limit(), search.after(), search.group()))
                   .filter(view -> search.kind().map(view.kind()::equals).orElse(true))
+                  .filter(view -> view.id().startsWith(search.idPrefix().orElse("")))
                   .map(view -> details(view, Optional.empty()))
                   .toList();
           int limit = search.limit();
@@ -281,7 +282,7 @@ public final class FakeTasks implements Tasks {
         new TaskDetails.Times(
             Instant.EPOCH, task.timing().notBefore(), task.timing().deadline(), end, end);
     return new TaskDetails(
-        view, times, task.relations().group(), task.relations().after(), payload, false);
+        view, times, task.relations().group(), task.relations().after(), payload, false, List.of());
   }
 
   /** Sets the answer of {@link #counts()}, which does not follow from the submitted tasks. */

@@ -164,7 +164,7 @@ public final class Desk {
         new CallHandler(
             this, state, new Parts(queues, queue, awards, results, chores, shares, replies));
     forgetting = new Forgetting(this, state, settings, ledger.count());
-    kinds = new KindReport(state, queues, shares, forgetting);
+    kinds = new KindReport(state, queues, shares, forgetting, awards);
     post = new Post(this, state.mail());
   }
 

@@ -20,6 +20,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /** Answers {@link Call.GetCounts} and {@link Call.GetActivity}, without reading waiting tasks. */
 final class KindReport {
@@ -30,12 +31,15 @@ final class KindReport {
   private final Queues queues;
   private final DiskShares shares;
   private final Forgetting forgetting;
+  private final Awards awards;
 
-  KindReport(LedgerState state, Queues queues, DiskShares shares, Forgetting forgetting) {
+  KindReport(
+      LedgerState state, Queues queues, DiskShares shares, Forgetting forgetting, Awards awards) {
     this.state = state;
     this.queues = queues;
     this.shares = shares;
     this.forgetting = forgetting;
+    this.awards = awards;
   }
 
   Answer.Counted answer(Call.GetCounts call, Stamp now) {
@@ -51,16 +55,28 @@ final class KindReport {
     state.kinds().names().tailSet(call.after(), false).stream()
         .limit(MAX_KINDS + 1)
         .forEach(names::add);
+    Map<String, Long> awarded = awardedByKind();
     List<Answer.KindCounts> kinds =
         names.stream()
             .limit(MAX_KINDS)
             .map(
                 it ->
                     new Answer.KindCounts(
-                        it, state.kinds().of(it), waits.getOrDefault(it, 0L), shares.usedShare(it)))
+                        it,
+                        state.kinds().of(it),
+                        waits.getOrDefault(it, 0L),
+                        shares.usedShare(it),
+                        awarded.getOrDefault(it, 0L)))
             .toList();
     return new Answer.Counted(
         call.number(), kinds, names.size() > MAX_KINDS, forgetting.retention());
+  }
+
+  /** Only the leader knows which handlers have started, so the state has no such count. */
+  private Map<String, Long> awardedByKind() {
+    return state.heldTasks().stream()
+        .filter(task -> awards.view(task).phase() == Call.Phase.AWARDED)
+        .collect(Collectors.groupingBy(task -> task.content().readKind(), Collectors.counting()));
   }
 
   Answer.Activity answer(

@@ -6,7 +6,7 @@ import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
@@ -35,7 +35,7 @@ final class Obstacles {
     } else if (earliest > now.wall()) {
       return Optional.of("it starts at " + Instant.ofEpochMilli(earliest) + " or later");
     } else if (!task.waits().unfit().workers().isEmpty()) {
-      List<TaskRecord.Note> notes = task.record().tries().notes();
+      List<Tries.Note> notes = task.record().tries().notes();
       return Optional.of(
           "it waits for a worker with other code than %s: %s"
               .formatted(

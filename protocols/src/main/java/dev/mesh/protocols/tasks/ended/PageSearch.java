@@ -55,7 +55,10 @@ public final class PageSearch {
     }
     while (!pages.isEmpty() && mayEnter(pages.peek().bound(), first)) {
       Predicate<String> mayEnter =
-          id -> filter.byTime().isPresent() || mayEnterById(new ListKey(0, id), first);
+          id ->
+              filter.byTime().isPresent()
+                  ? id.startsWith(filter.idPrefix())
+                  : mayEnterById(new ListKey(0, id), first);
       pages.remove().page().tasks(mayEnter).forEach(task -> add(task, first));
     }
     return List.copyOf(first.values());
@@ -82,16 +85,19 @@ public final class PageSearch {
   /** Returns a key that no task of the page precedes; empty if the list has none of its tasks. */
   private Optional<ListKey> bound(PageSummary page) {
     if (filter.byTime().isEmpty()) {
-      return IdPrefixes.boundAfter(page.ids(), filter.lowestId())
-          .filter(id -> !filter.isPastPrefix(id))
-          .map(id -> new ListKey(0, id));
+      return firstId(page, filter.lowestId()).map(id -> new ListKey(0, id));
     } else if (page.lastSubmitted() < filter.earliest()
-        || page.firstSubmitted() > filter.latest()) {
+        || page.firstSubmitted() > filter.latest()
+        || (!filter.idPrefix().isEmpty() && firstId(page, filter.idPrefix()).isEmpty())) {
       return Optional.empty();
     }
     return Optional.of(
         filter.byTime().get().newestFirst()
             ? new ListKey(page.lastSubmitted() + 1, "")
             : new ListKey(page.firstSubmitted(), ""));
+  }
+
+  private Optional<String> firstId(PageSummary page, String lowest) {
+    return IdPrefixes.boundAfter(page.ids(), lowest).filter(id -> !filter.isPastPrefix(id));
   }
 }

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.ended;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 
 /**
@@ -24,7 +25,7 @@ final class PageWeight {
     int weight = TASK + of(ended.id()) + ended.content().length();
     weight += ended.end().orElseThrow().output().length();
     weight += ended.award().map(award -> AWARD + of(award.worker())).orElse(0);
-    for (TaskRecord.Note note : ended.tries().notes()) {
+    for (Tries.Note note : ended.tries().notes()) {
       weight += NOTE + of(note.peer().value()) + of(note.text());
     }
     for (Steps.Step step : ended.steps().finished()) {

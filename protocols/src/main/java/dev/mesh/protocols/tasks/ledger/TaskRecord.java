@@ -3,10 +3,9 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import java.util.ArrayList;
+import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,7 +18,7 @@ import java.util.Optional;
  * @param order the number of tasks that the ledger accepted before this one. A manual retry counts
  *     as a new submission, here and in {@code submittedAt}
  * @param award the latest assignment to a worker; empty if the task was never assigned
- * @param tries the handler failures and lost workers so far
+ * @param tries the earlier attempts
  * @param steps the steps that its handler has finished; only open and failed tasks keep the results
  *     of their steps
  * @param end how the task has ended; empty while the task is open
@@ -40,13 +39,27 @@ public record TaskRecord(
   /** The largest payload that stays with a task that has ended without failing. */
   public static final int MAX_KEPT_PAYLOAD = 1024;
 
+  // The forms of the award. Only a task with wake-ups or earlier attempts pays for the long one.
+  private static final int NO_AWARD = 0;
+  private static final int SHORT_FORM = 1;
+  private static final int LONG_FORM = 2;
+
   /**
-   * The assignment of the task to a worker.
+   * The assignment of the task to a worker. An award begins an attempt, unless it wakes a handler
+   * that has waited.
    *
    * @param token the fencing token; it grows with every award of the ledger
    * @param attempt 1 for the first award of the task, 2 for the second, and so on
+   * @param wakeUps how many of these awards were wake-ups
+   * @param since the time of the award that began the attempt
    */
-  public record Award(WorkerId worker, long token, int attempt, long at, State state) {
+  public record Award(
+      WorkerId worker, long token, int attempt, long at, State state, int wakeUps, long since) {
+    /** Creates an award of a task that was never woken. */
+    public Award(WorkerId worker, long token, int attempt, long at, State state) {
+      this(worker, token, attempt, at, state, 0, at);
+    }
+
     /** The states of an award. */
     public enum State {
       /** The worker holds the task. */
@@ -63,45 +76,12 @@ public record TaskRecord(
     }
 
     Award with(State next) {
-      return new Award(worker, token, attempt, at, next);
-    }
-  }
-
-  /**
-   * The history of awards that did not end the task.
-   *
-   * @param failures the number of times that the handler has failed
-   * @param losses the number of workers that were lost while they ran the task
-   * @param notBefore the earliest time of the next award, by the steady clock of {@link Stamp}; 0
-   *     if it may happen at once
-   * @param notes the latest {@value #MAX_NOTES} notes, oldest first
-   */
-  public record Tries(int failures, int losses, long notBefore, List<Note> notes) {
-    public static final Tries NONE = new Tries(0, 0, 0, List.of());
-    private static final int MAX_NOTES = 30;
-
-    public Tries with(int moreFailures, int moreLosses, long earliest, Note note) {
-      List<Note> all = new ArrayList<>(notes);
-      all.add(note);
-      return new Tries(
-          failures + moreFailures,
-          losses + moreLosses,
-          earliest,
-          List.copyOf(all.subList(Math.max(0, all.size() - MAX_NOTES), all.size())));
-    }
-  }
-
-  /** The reason why an award did not end the task. */
-  public record Note(long at, PeerId peer, int attempt, String text) {
-    private static final int OVERHEAD = 60;
-    private static final int MAX_BRIEF = 300;
-
-    Note brief() {
-      return new Note(at, peer, attempt, brief(text));
+      return new Award(worker, token, attempt, at, next, wakeUps, since);
     }
 
-    static String brief(String text) {
-      return text.length() <= MAX_BRIEF ? text : text.substring(0, MAX_BRIEF) + "...";
+    /** Returns the note that ends the attempt of this award. */
+    public Note note(long now, String text) {
+      return new Note(now, worker.peer(), attempt, text, wakeUps, since, 0);
     }
   }
 
@@ -125,7 +105,10 @@ public record TaskRecord(
     }
 
     void writeTo(BinaryWriter out) {
-      out.u8(isPermanent ? PERMANENT : status.ordinal()).bytes(output).i64(startedAt).i64(at);
+      out.u8(isPermanent ? PERMANENT : STATUSES.indexOf(status))
+          .bytes(output)
+          .i64(startedAt)
+          .i64(at);
     }
 
     static End readFrom(BinaryReader in) {
@@ -169,10 +152,7 @@ public record TaskRecord(
 
   /** Returns the approximate size of this record, in memory and in binary form. */
   public int bytes() {
-    int sum = bytes(id, content) + steps.bytes();
-    for (Note note : tries.notes()) {
-      sum += Note.OVERHEAD + note.text().length();
-    }
+    int sum = bytes(id, content) + steps.bytes() + tries.bytes();
     return sum + end.map(how -> how.output().length()).orElse(0);
   }
 
@@ -181,7 +161,22 @@ public record TaskRecord(
     return OVERHEAD + id.length() + content.length();
   }
 
+  /** Returns the record with its next award. */
   public TaskRecord awarded(WorkerId worker, long token, long now) {
+    if (award.isEmpty()) {
+      return with(Optional.of(new Award(worker, token, 1, now, Award.State.HELD)), tries, steps);
+    }
+    Award last = award.get();
+    boolean wakes = last.state() == Award.State.SUSPENDED && !tries.hasEnded(last);
+    int wakeUps = last.wakeUps() + (wakes ? 1 : 0);
+    long since = wakes ? last.since() : now;
+    Award next =
+        new Award(worker, token, last.attempt() + 1, now, Award.State.HELD, wakeUps, since);
+    return with(Optional.of(next), tries, steps);
+  }
+
+  /** Works like {@link #awarded} as data format 4 did, which counted no wake-ups. */
+  public TaskRecord awardedInFormat4(WorkerId worker, long token, long now) {
     int attempt = award.map(Award::attempt).orElse(0) + 1;
     Award next = new Award(worker, token, attempt, now, Award.State.HELD);
     return with(Optional.of(next), tries, steps);
@@ -227,12 +222,7 @@ public record TaskRecord(
 
   /** Returns the record with its waits moved to a clock that is so far ahead. */
   public TaskRecord withWaitsMoved(long millis) {
-    long notBefore = tries.notBefore() == 0 ? 0 : tries.notBefore() + millis;
-
-    return with(
-        award,
-        new Tries(tries.failures(), tries.losses(), notBefore, tries.notes()),
-        steps.withWaitsMoved(millis));
+    return with(award, tries.withWaitMoved(millis), steps.withWaitsMoved(millis));
   }
 
   /** Returns a copy that does not share its bytes with a larger array. */
@@ -260,20 +250,13 @@ public record TaskRecord(
             how ->
                 new End(
                     how.status(), briefOutput(how), how.startedAt(), how.at(), how.isPermanent()));
-    List<Note> notes = tries.notes();
-    Tries latest =
-        new Tries(
-            tries.failures(),
-            tries.losses(),
-            tries.notBefore(),
-            notes.isEmpty() ? List.of() : List.of(notes.get(notes.size() - 1).brief()));
     return new TaskRecord(
         id,
         content.withoutPayload(),
         order,
         submittedAt,
         award,
-        latest,
+        tries.brief(),
         new Steps(List.of(), steps.awaits(), steps.until()),
         shorter);
   }
@@ -284,10 +267,23 @@ public record TaskRecord(
         : Bytes.EMPTY;
   }
 
-  /** Returns the record of a failed task that is open again. The count of failures is reset. */
+  /**
+   * Returns the record of a failed task that is open again. The count of failures is reset, and the
+   * attempts stay.
+   */
   public TaskRecord reopened(long newOrder, long now) {
     Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
-    return new TaskRecord(id, content, newOrder, now, last, Tries.NONE, steps, Optional.empty());
+    Tries next =
+        award.isEmpty() || end.isEmpty()
+            ? Tries.NONE
+            : withLastAttempt(award.get(), end.get()).retried(submittedAt, now);
+    return new TaskRecord(id, content, newOrder, now, last, next, steps, Optional.empty());
+  }
+
+  private Tries withLastAttempt(Award last, End how) {
+    return tries.hasEnded(last)
+        ? tries
+        : tries.with(0, 0, 0, last.note(how.at(), how.output().asUtf8()));
   }
 
   // ---- binary form
@@ -302,20 +298,27 @@ public record TaskRecord(
     out.text(id);
     content.writeTo(out);
     out.i64(order).i64(submittedAt);
-    out.u8(award.isPresent() ? 1 : 0);
+    int form = formOfAward();
+    out.u8(form);
     award.ifPresent(
         it -> {
           it.worker().writeTo(out);
           out.i64(it.token()).i32(it.attempt()).i64(it.at()).constant(it.state());
+          if (form == LONG_FORM) {
+            out.i32(it.wakeUps()).i64(it.since());
+          }
         });
-    out.i32(tries.failures()).i32(tries.losses()).i64(tries.notBefore());
-    out.i32(tries.notes().size());
-    tries
-        .notes()
-        .forEach(it -> out.i64(it.at()).text(it.peer().value()).i32(it.attempt()).text(it.text()));
+    tries.writeTo(out, form == LONG_FORM);
     steps.writeTo(out);
     out.u8(end.isPresent() ? 1 : 0);
     end.ifPresent(it -> it.writeTo(out));
+  }
+
+  private int formOfAward() {
+    if (award.isEmpty()) {
+      return NO_AWARD;
+    }
+    return award.get().wakeUps() > 0 || tries.needsLongForm() ? LONG_FORM : SHORT_FORM;
   }
 
   /** Reads only the id from the binary form of a record. */
@@ -329,35 +332,25 @@ public record TaskRecord(
     TaskContent content = TaskContent.readFrom(in);
     long order = in.i64();
     long submittedAt = in.i64();
-    Optional<Award> award = in.optional(TaskRecord::readAward);
-    Tries tries = readTries(in);
+    int form = in.u8();
+    Optional<Award> award = form == NO_AWARD ? Optional.empty() : Optional.of(readAward(in, form));
+    Tries tries = Tries.readFrom(in, form == LONG_FORM);
     Steps steps = Steps.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);
     in.end();
     return new TaskRecord(id, content, order, submittedAt, award, tries, steps, end);
   }
 
-  private static Award readAward(BinaryReader in) {
+  private static Award readAward(BinaryReader in, int form) {
     WorkerId worker = WorkerId.readFrom(in);
     long token = in.i64();
     int attempt = in.i32();
-    return new Award(worker, token, attempt, in.i64(), in.constant(Award.State.values()));
-  }
-
-  private static Tries readTries(BinaryReader in) {
-    int failures = in.i32();
-    int losses = in.i32();
-    long notBefore = in.i64();
-    int count = in.count();
-    if (failures == 0 && losses == 0 && notBefore == 0 && count == 0) {
-      return Tries.NONE;
-    }
-    List<Note> notes = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      long at = in.i64();
-      PeerId peer = new PeerId(in.text());
-      notes.add(new Note(at, peer, in.i32(), in.text()));
-    }
-    return new Tries(failures, losses, notBefore, List.copyOf(notes));
+    long at = in.i64();
+    Award.State state = in.constant(Award.State.values());
+    return switch (form) {
+      case SHORT_FORM -> new Award(worker, token, attempt, at, state);
+      case LONG_FORM -> new Award(worker, token, attempt, at, state, in.i32(), in.i64());
+      default -> throw new BinaryReader.MalformedException(form + " is no form of an award");
+    };
   }
 }

@@ -169,6 +169,15 @@ final class Dependencies {
     return Table.WATCHERS.key().plus(task);
   }
 
+  /** Returns the ids of the first tasks that watch a task, in any ledger. */
+  List<String> firstWatchers(TaskRow task, int limit) {
+    if (!task.isWatched()) {
+      return List.of();
+    }
+    Key all = watchers(task.id());
+    return rows.first(all, limit).stream().map(it -> it.key().endingAfter(all, 0)).toList();
+  }
+
   /** Begins to tell the watchers of a task that it has ended. */
   void ended(TaskRow task, TaskRecord.End end) {
     if (task.isWatched()) {

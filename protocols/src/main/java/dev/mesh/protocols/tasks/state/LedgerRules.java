@@ -17,9 +17,9 @@ import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Note;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Tries;
+import dev.mesh.protocols.tasks.ledger.Tries;
+import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.TaskRow.Permit;
 import java.util.List;
@@ -115,7 +115,11 @@ final class LedgerRules implements Changes {
   }
 
   private TaskRow awarded(TaskRow task, WorkerId winner) {
-    return task.with(task.record().awarded(winner, ++state.token, entry.wall()));
+    long token = ++state.token;
+    return task.with(
+        entry.isStamped
+            ? task.record().awarded(winner, token, entry.wall())
+            : task.record().awardedInFormat4(winner, token, entry.wall()));
   }
 
   @Override
@@ -209,10 +213,13 @@ final class LedgerRules implements Changes {
   }
 
   private TaskRow waiting(TaskRow task, Award.State how, int losses, long notBefore, String why) {
-    Award last = task.record().award().orElseThrow();
-    Note note = new Note(entry.wall(), last.worker().peer(), last.attempt(), why);
+    Note note = task.record().award().orElseThrow().note(entry.wall(), why);
     int failures = how == Award.State.FAILED ? 1 : 0;
-    Tries tries = task.record().tries().with(failures, losses, notBefore, note);
+    Tries before = task.record().tries();
+    Tries tries =
+        entry.isStamped
+            ? before.with(failures, losses, notBefore, note)
+            : before.withInFormat4(failures, losses, notBefore, note);
     return task.with(task.record().waiting(how, tries));
   }
 
@@ -292,6 +299,7 @@ final class LedgerRules implements Changes {
       return Verdict.STALE;
     }
     TaskRecord again = record.orElse(source.get().record()).reopened(state.order++, entry.wall());
+    again = entry.isStamped ? again : again.waiting(Award.State.FAILED, Tries.NONE);
     TaskRow task = source.get().moved(again, entry.steady(), 0).fit();
     task = state.dependencies.await(task, task.waits().tasks());
     state.dependencies.opened(id);

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
@@ -109,7 +110,7 @@ public final class LedgerState {
             order,
             entry.wall(),
             Optional.empty(),
-            TaskRecord.Tries.NONE,
+            Tries.NONE,
             Steps.NONE,
             Optional.empty()),
         entry.steady());

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ended.Page;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -18,6 +19,8 @@ import java.util.function.Supplier;
  * @param readsDisk whether the call belongs on a thread that may block
  */
 public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
+  private static final int MAX_AWAITED_BY = 100;
+
   public static Lookup of(Answer answer) {
     return new Lookup(() -> answer, false);
   }
@@ -28,7 +31,12 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     Optional<TaskRow> row = state.find(id);
     if (row.isPresent()) {
       TaskRecord task = row.get().record();
-      return of(task.isOpen() ? found(call, viewOfOpen.apply(row.get())) : ended(call, task));
+      TaskView view = task.isOpen() ? viewOfOpen.apply(row.get()) : TaskView.of(task);
+      if (call.withPayload()) {
+        List<String> awaitedBy = state.dependencies.firstWatchers(row.get(), MAX_AWAITED_BY);
+        return of(new Answer.Found(call.number(), view, true, awaitedBy));
+      }
+      return of(task.isOpen() ? found(call, view) : ended(call, task));
     }
     int number = state.ended().pageOf(id);
     if (number == EndedTasks.UNKNOWN) {

@@ -12,7 +12,7 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Tries;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.state.TaskRow.Owner;
 import java.util.ArrayList;
 import java.util.List;
@@ -371,7 +371,7 @@ final class Workflows {
         .forEach(id -> kept.add(new Step(StepNames.EARLIER + id, entry.wall(), Bytes.EMPTY)));
     TaskRecord fresh =
         task.record()
-            .waiting(TaskRecord.Award.State.SUSPENDED, TaskRecord.Tries.NONE)
+            .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), Steps.of(kept));
     return task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
   }

@@ -14,17 +14,22 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Filter;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ListKey;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Compares lists, read page by page, with what a filter picks from all tasks. */
@@ -99,7 +104,7 @@ class ListsTest {
         1 + draws.below(40),
         Optional.empty(),
         Optional.of("g" + draws.below(3)).filter(any -> draws.chance(40)),
-        isByTime ? "" : draws.pick(prefixes),
+        draws.pick(prefixes),
         Optional.of(byTime).filter(any -> isByTime));
   }
 
@@ -107,13 +112,60 @@ class ListsTest {
     List<String> ids = new ArrayList<>();
     for (Filter filter = first; ; ) {
       desk.call(new Call.ListTasks(desk.nextCall(), filter));
-      List<TaskView> page = assertInstanceOf(Answer.Listed.class, desk.answers.get(0)).tasks();
+      Answer.Listed answer = assertInstanceOf(Answer.Listed.class, desk.answers.get(0));
+      List<TaskView> page = answer.tasks();
       page.forEach(task -> ids.add(task.record().id()));
-      if (page.size() < filter.limit()) {
+      if (page.size() < filter.limit() && answer.cutAfter().isEmpty()) {
         return ids;
       }
-      filter = filter.following(ListKey.of(page.get(page.size() - 1).record()), filter.limit());
+      ListKey last =
+          answer.cutAfter().orElseGet(() -> ListKey.of(page.get(page.size() - 1).record()));
+      filter = filter.following(last, filter.limit());
     }
+  }
+
+  @Test
+  void cutsASearchByTimeThatSkipsManyIdsAndGoesOnWithoutLoss() {
+    DeskFixture desk = new DeskFixture(DeskFixture.settings(64 << 20));
+    List<String> wanted = new ArrayList<>(submit(desk, "job-a", 600));
+    submit(desk, "other", 23_000);
+    wanted.addAll(submit(desk, "job-b", 600));
+    desk.restart();
+
+    for (boolean newestFirst : List.of(false, true)) {
+      Call.ByTime byTime = new Call.ByTime(Optional.empty(), 0, Long.MAX_VALUE, newestFirst, 0);
+      Filter jobs =
+          new Filter(
+              Optional.empty(),
+              400,
+              Optional.empty(),
+              Optional.empty(),
+              "job-",
+              Optional.of(byTime));
+      assertEquals(wanted, readAll(desk, jobs));
+
+      ListKey beforeTheGap = ListKey.of(desk.view(wanted.get(599)).record());
+      desk.call(new Call.ListTasks(desk.nextCall(), jobs.following(beforeTheGap, 400)));
+      Answer.Listed cut = assertInstanceOf(Answer.Listed.class, desk.answers.get(0));
+      assertEquals(List.of(), cut.tasks());
+      assertTrue(cut.cutAfter().orElseThrow().id().startsWith("other"));
+      Collections.reverse(wanted);
+    }
+  }
+
+  /** Submits tasks of two kinds in one millisecond, and returns their ids in order. */
+  private static List<String> submit(DeskFixture desk, String prefix, int count) {
+    List<TaskContent> contents =
+        Stream.of("work", "mail")
+            .map(it -> TaskContent.of(DeskFixture.spec().kind(it).build(), Bytes.EMPTY))
+            .toList();
+    List<String> ids = IntStream.range(0, count).mapToObj(i -> prefix + (100_000 + i)).toList();
+    for (int i = 0; i < count; i++) {
+      desk.receive(new Call.Submit(desk.nextCall(), ids.get(i), contents.get(i % 2), false));
+    }
+    desk.pass(0);
+    desk.pass(1);
+    return ids;
   }
 
   @Test
@@ -139,6 +191,18 @@ class ListsTest {
     assertEquals(List.of(), readAll(desk, startingWith("order-1100:")));
     assertEquals(List.of(), readAll(desk, startingWith("invoice")));
     assertTrue(desk.disk.reads - before <= 2);
+  }
+
+  @Test
+  void countsTheAwardedTasksUntilTheyStart() {
+    DeskFixture desk = new DeskFixture();
+    desk.offer(DeskFixture.A, 1);
+    desk.submit("t");
+    AwardedTask award = desk.award(DeskFixture.A);
+    assertEquals(1, desk.counts("work").awarded());
+
+    desk.runs(DeskFixture.A, award, true);
+    assertEquals(0, desk.counts("work").awarded());
   }
 
   private static Filter startingWith(String prefix) {

@@ -45,6 +45,11 @@ public final class TaskText {
     return status(task) + place + (reason.isEmpty() ? "" : ": " + reason) + caveat;
   }
 
+  /** Returns the attempt of a task or of an event. The wake-up of a workflow begins no new one. */
+  public static String attempt(JsonNode task) {
+    return String.valueOf(task.path("attempt").asInt() - task.path("wakeUps").asInt());
+  }
+
   public static String orDash(JsonNode value) {
     String text = value.asText();
     return text.isEmpty() ? "-" : text;
@@ -71,7 +76,8 @@ public final class TaskText {
             "ended");
     for (String field : fields) {
       if (task.has(field)) {
-        console.print(String.format("%-9s %s", field, task.path(field).asText()));
+        String value = field.equals("attempt") ? attempt(task) : task.path(field).asText();
+        console.print(String.format("%-9s %s", field, value));
       }
     }
     printInput(console, task);
@@ -90,7 +96,7 @@ public final class TaskText {
             step.path("time").asText(),
             status(step),
             orDash(step.path("peer")),
-            step.path("attempt").asText(),
+            attempt(step),
             step.path("note").asText());
       }
       console.print("");
@@ -109,10 +115,11 @@ public final class TaskText {
   }
 
   private static void printInput(Console console, JsonNode task) {
-    if (task.has("after")) {
-      console.print(
-          "after     "
-              + String.join(", ", task.path("after").valueStream().map(JsonNode::asText).toList()));
+    for (String field : List.of("after", "awaitedBy")) {
+      if (task.has(field)) {
+        List<String> ids = task.path(field).valueStream().map(JsonNode::asText).toList();
+        console.print(String.format("%-9s %s", field, String.join(", ", ids)));
+      }
     }
     if (task.path("payloadDropped").asBoolean()) {
       console.print("payload   (no longer kept)");

@@ -60,6 +60,14 @@ public final class TasksCommand implements Callable<Integer> {
   private String kind;
 
   @Option(
+      names = "--id-prefix",
+      parameterConsumer = AnyValue.class,
+      paramLabel = "TEXT",
+      description =
+          "List only tasks whose ids start with this text. 'ID:' finds the children of a task.")
+  private String idPrefix;
+
+  @Option(
       names = "--since",
       paramLabel = "TIME",
       description =
@@ -121,7 +129,7 @@ public final class TasksCommand implements Callable<Integer> {
             task.path("kind").asText(),
             TaskText.status(task),
             TaskText.orDash(task.path("peer")),
-            task.path("attempt").asText(),
+            TaskText.attempt(task),
             TaskText.isCompleted(task) ? "" : note(task))
         .skip(isOrderedByTime() ? 0 : 1);
   }
@@ -132,6 +140,7 @@ public final class TasksCommand implements Callable<Integer> {
         + parameter("status", status)
         + parameter("kind", kind)
         + parameter("group", group)
+        + parameter("idPrefix", idPrefix)
         + parameter("since", since)
         + parameter("until", until)
         + (newestFirst ? "&newestFirst=true" : "")

@@ -69,7 +69,8 @@ final class KindCounts {
             counts.get(Counter.COMPLETED),
             counts.get(Counter.FAILED),
             counts.get(Counter.CANCELLED),
-            counts.get(Counter.EXPIRED)),
+            counts.get(Counter.EXPIRED),
+            kind.awarded()),
         new TaskCounts.Totals(
             counts.get(Counter.COMPLETED_TOTAL),
             counts.get(Counter.FAILED_TOTAL),

@@ -43,7 +43,8 @@ final class TaskReads {
 
   /** Returns a task when it has ended, or after {@code wait}. */
   CompletionStage<TaskView> get(String id, Duration wait) {
-    return find(id, wait, false, (task, isStale) -> marked(TaskViews.of(task, true), isStale));
+    return find(
+        id, wait, false, (found, isStale) -> marked(TaskViews.of(found.task(), true), isStale));
   }
 
   /** Returns a task like {@link #get}, with its payload and times. */
@@ -52,19 +53,18 @@ final class TaskReads {
         id,
         wait,
         true,
-        (task, isStale) ->
-            TaskViews.details(
-                task, marked(TaskViews.of(task, true), isStale), TaskViews.payload(task)));
+        (found, isStale) -> {
+          Answer.TaskView task = found.task();
+          TaskView view = marked(TaskViews.of(task, true), isStale);
+          return TaskViews.details(task, view, TaskViews.payload(task), found.awaitedBy());
+        });
   }
 
   /**
    * @param convert gets the task, and whether it is stale
    */
   private <T> CompletionStage<T> find(
-      String id,
-      Duration wait,
-      boolean withPayload,
-      BiFunction<Answer.TaskView, Boolean, T> convert) {
+      String id, Duration wait, boolean withPayload, BiFunction<Answer.Found, Boolean, T> convert) {
     int ledger = ledgers.ledgerOf(Task.checkId(id));
     Optional<String> readOnly = ledgers.readOnly();
     if (readOnly.isPresent()) {
@@ -76,18 +76,18 @@ final class TaskReads {
             ledger,
             number -> new Call.Get(number, id, wait.toMillis(), withPayload),
             Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT)))
-        .thenApply(it -> convert.apply(((Answer.Found) LedgerClient.accepted(it)).task(), false));
+        .thenApply(it -> convert.apply((Answer.Found) LedgerClient.accepted(it), false));
   }
 
   /** Reads a task from the nearest replica. A task that the replica lacks may still exist. */
-  private CompletionStage<Answer.TaskView> getStale(int ledger, Call.Get call, String why) {
+  private CompletionStage<Answer.Found> getStale(int ledger, Call.Get call, String why) {
     return askReplica(ledger, call)
         .handle(
             (answer, failure) -> {
               if (answer instanceof Answer.Refused it && it.reason() == Answer.Reason.GONE) {
                 throw LedgerClient.exception(it);
               } else if (answer instanceof Answer.Found found) {
-                return found.task();
+                return found;
               }
               throw new TasksException(
                   Code.READ_ONLY,
@@ -137,11 +137,11 @@ final class TaskReads {
             part -> {
               for (Answer.TaskView task : part.tasks()) {
                 TaskView view = marked(TaskViews.of(task, false), isStale);
-                found.add(TaskViews.details(task, view, Optional.empty()));
+                found.add(TaskViews.details(task, view, Optional.empty(), List.of()));
               }
               int rest = filter.limit() - part.tasks().size();
               return part.isCut()
-                  ? list(filter.following(key(found.get(found.size() - 1)), rest), found)
+                  ? list(filter.following(part.cutAfter().orElseThrow(), rest), found)
                   : CompletableFuture.completedStage(found);
             });
   }

@@ -10,9 +10,9 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Note;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
@@ -23,7 +23,6 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.service.VerifiedTask;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -54,17 +53,19 @@ public final class TaskViews {
             task.award().map(it -> it.worker().peer()),
             task.award().map(Award::attempt).orElse(0),
             task.award().map(Award::token).orElse(0L),
-            view.progress()),
+            view.progress(),
+            task.award().map(Award::wakeUps).orElse(0)),
         new Output(
             end.filter(it -> it.status() == Status.COMPLETED).map(End::output),
             error,
             stepsOf(task)),
         view.why(),
-        withHistory ? history(view) : List.of(),
+        withHistory ? TaskHistory.of(view) : List.of(),
         false);
   }
 
-  static TaskDetails details(Answer.TaskView task, TaskView view, Optional<Bytes> payload) {
+  static TaskDetails details(
+      Answer.TaskView task, TaskView view, Optional<Bytes> payload, List<String> awaitedBy) {
     TaskRecord record = task.record();
     TaskSpec spec = record.content().readSpec();
     TaskDetails.Times times =
@@ -75,7 +76,8 @@ public final class TaskViews {
             time(startedAt(task)),
             record.end().map(it -> Instant.ofEpochMilli(it.at())));
     boolean isPermanent = record.end().filter(End::isPermanent).isPresent();
-    return new TaskDetails(view, times, spec.group(), spec.after().tasks(), payload, isPermanent);
+    return new TaskDetails(
+        view, times, spec.group(), spec.after().tasks(), payload, isPermanent, awaitedBy);
   }
 
   /** Converts a time of the ledger, which writes "never" as 0 or as the highest number. */
@@ -85,7 +87,7 @@ public final class TaskViews {
         : Optional.of(Instant.ofEpochMilli(millis));
   }
 
-  private static long startedAt(Answer.TaskView view) {
+  static long startedAt(Answer.TaskView view) {
     return view.record().end().map(End::startedAt).orElse(view.startedAt());
   }
 
@@ -135,47 +137,6 @@ public final class TaskViews {
     return task.tries().failures() == 0 || notes.isEmpty()
         ? Optional.empty()
         : Optional.of(notes.get(notes.size() - 1).text());
-  }
-
-  private static List<TaskView.Entry> history(Answer.TaskView view) {
-    TaskRecord task = view.record();
-    List<TaskView.Entry> all = new ArrayList<>();
-    all.add(entry(task.submittedAt(), TaskStatus.QUEUED, Optional.empty(), 0, "submitted"));
-    List<Note> notes = task.tries().notes();
-    if (task.tries().failures() + task.tries().losses() > notes.size() && !notes.isEmpty()) {
-      String gap = "earlier attempts are no longer listed";
-      all.add(entry(notes.get(0).at(), TaskStatus.QUEUED, Optional.empty(), 0, gap));
-    }
-    for (Note note : notes) {
-      all.add(
-          entry(
-              note.at(), TaskStatus.QUEUED, Optional.of(note.peer()), note.attempt(), note.text()));
-    }
-    Optional<Award> award = task.award().filter(it -> it.state() == Award.State.HELD);
-    Optional<PeerId> peer = task.award().map(it -> it.worker().peer());
-    int attempt = task.award().map(Award::attempt).orElse(0);
-    award.ifPresent(it -> all.add(entry(it.at(), TaskStatus.AWARDED, peer, attempt, "")));
-    long startedAt = startedAt(view);
-    if (startedAt > 0) {
-      all.add(entry(startedAt, TaskStatus.RUNNING, peer, attempt, ""));
-    }
-    task.end().ifPresent(it -> all.add(end(it, peer, attempt)));
-    return all;
-  }
-
-  private static TaskView.Entry end(End end, Optional<PeerId> peer, int attempt) {
-    String note =
-        switch (end.status()) {
-          case FAILED -> end.output().asUtf8();
-          case EXPIRED -> "the deadline passed";
-          default -> "";
-        };
-    return entry(end.at(), TaskStatus.valueOf(end.status().name()), peer, attempt, note);
-  }
-
-  private static TaskView.Entry entry(
-      long at, TaskStatus status, Optional<PeerId> peer, int attempt, String note) {
-    return new TaskView.Entry(Instant.ofEpochMilli(at), status, peer, attempt, note);
   }
 
   /** Leaves out the ids of signals, which the record keeps for repeated calls. */

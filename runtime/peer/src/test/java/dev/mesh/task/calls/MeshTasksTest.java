@@ -296,7 +296,9 @@ class MeshTasksTest {
     assertEquals(List.of("start", "start:1"), ids(first));
     assertEquals(List.of("start:2"), ids(second));
     assertEquals(Optional.empty(), second.next());
-    assertThrows(InvalidTaskException.class, () -> start.kind("started"));
+    assertEquals(
+        List.of("start:2", "start:1"), ids(get(tasks.search(start.kind("started").newestFirst()))));
+    assertEquals(List.of(), ids(get(tasks.search(start.kind("echo")))));
     assertThrows(InvalidTaskException.class, () -> start.idPrefix("a b"));
   }
 

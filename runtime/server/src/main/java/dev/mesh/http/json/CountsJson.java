@@ -41,6 +41,7 @@ public final class CountsJson {
     TaskCounts.States states = kind.states();
     json.put("queued", states.queued())
         .put("running", states.running())
+        .put("awarded", states.awarded())
         .put("completed", states.completed())
         .put("failed", states.failed())
         .put("cancelled", states.cancelled())

@@ -210,6 +210,7 @@ public final class TaskJson {
 
   private static ObjectNode writeWithPayload(TaskDetails task) {
     ObjectNode json = write(task);
+    task.awaitedBy().forEach(id -> json.withArrayProperty("awaitedBy").add(id));
     task.payload()
         .ifPresentOrElse(
             payload -> Json.putBytes(json, "payload", payload),
@@ -243,7 +244,7 @@ public final class TaskJson {
     ObjectNode json = brief(view);
     json.put("kind", view.kind());
     view.peer().map(PeerId::value).ifPresent(peer -> json.put("peer", peer));
-    json.put("attempt", view.attempt());
+    putAttempt(json, view.attempt(), view.latest().wakeUps());
     json.put("token", view.token());
     view.result().ifPresent(result -> Json.putBytes(json, "result", result));
     view.error().ifPresent(error -> json.put("error", error));
@@ -264,7 +265,7 @@ public final class TaskJson {
       step.put("time", entry.time().toString());
       step.put("status", entry.status().text());
       entry.peer().map(PeerId::value).ifPresent(peer -> step.put("peer", peer));
-      step.put("attempt", entry.attempt());
+      putAttempt(step, entry.attempt(), entry.wakeUps());
       if (!entry.note().isEmpty()) {
         step.put("note", entry.note());
       }
@@ -273,6 +274,13 @@ public final class TaskJson {
       json.put("stale", true);
     }
     return json;
+  }
+
+  private static void putAttempt(ObjectNode json, int attempt, int wakeUps) {
+    json.put("attempt", attempt);
+    if (wakeUps > 0) {
+      json.put("wakeUps", wakeUps);
+    }
   }
 
   private static void write(TaskView.Step step, ObjectNode json) {
