@@ -75,7 +75,7 @@ public record DetectionFigures(
   /**
    * Runs the scenario and returns the measurements.
    *
-   * @param quiet how long the mesh runs before the first crash
+   * @param quiet how long the traffic is measured before the first crash
    * @param crashes the number of peers that crash, spread over one heartbeat interval; fewer than
    *     half of all peers
    * @param bytesOf the size of a message on the wire
@@ -122,6 +122,8 @@ public record DetectionFigures(
     }
 
     DetectionFigures run(Duration quiet, int count) {
+      simulation.run(setup.settings().timeout()); // peers that meet send more messages
+      simulation.resetTraffic();
       simulation.run(quiet);
       double seconds = seconds(quiet);
       Traffic traffic =

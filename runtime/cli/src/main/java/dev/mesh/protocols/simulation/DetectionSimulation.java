@@ -172,6 +172,15 @@ public final class DetectionSimulation {
     return byId.get(peer).isSlow();
   }
 
+  /** Sets the counts of messages and bytes to 0. */
+  public void resetTraffic() {
+    bytes = 0;
+    for (SimulatedDetector each : peers) {
+      each.sent = 0;
+      each.received = 0;
+    }
+  }
+
   /** Returns the number of messages sent so far. */
   public long messages() {
     return peers.stream().mapToLong(each -> each.sent).sum();

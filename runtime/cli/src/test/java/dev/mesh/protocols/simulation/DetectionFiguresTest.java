@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Checks how fast crashes are detected. To run more seeds and larger meshes:
  *
  * <pre>
- * mvn -B -pl protocols test -Dtest=DetectionFiguresTest -Dmesh.sim.seeds=200 -Dmesh.sim.peers=1000
+ * mvn -B -pl runtime/cli -am test -Dtest=DetectionFiguresTest -Dsurefire.failIfNoSpecifiedTests=false \
+ *     -Dmesh.sim.seeds=200 -Dmesh.sim.peers=1000
  * </pre>
  */
 @Tag("simulation")
@@ -58,6 +59,13 @@ class DetectionFiguresTest {
           assertEquals(0, figures.unnoticed(), figures.toString());
           return figures.hashCode();
         });
+  }
+
+  @Test
+  void anIdlePeerSendsAtMostAPingAndAPongForEachObserverAndInterval() {
+    double most = 2.0 * HeartbeatSettings.OBSERVERS / DEFAULTS.interval().toSeconds();
+    double sent = measure(50, 0, 0, 1).traffic().messages();
+    assertTrue(sent > most / 2 && sent <= most, sent + " messages a second");
   }
 
   @Test
