@@ -1,6 +1,7 @@
 // A projection without a database: it keeps its result and its offset in the mesh's shared memory.
 // Each run sells three items, and the projection reads only the new events. After a build:
-//   java -cp 'runtime/cli/target/*' runtime/examples/Sales.java /tmp/sales
+//   MESH_LOG_DIR=/tmp java -Dlogback.configurationFile=config/logback.xml \
+//     -cp 'runtime/cli/target/*' runtime/examples/Sales.java /tmp/sales
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;

@@ -1,6 +1,7 @@
 // A Pekko application that needs no database, queue or lock server. Each run orders three items,
 // and the journal remembers the earlier runs. After a build:
-//   java -cp 'runtime/cli/target/*' runtime/examples/Stock.java /tmp/stock
+//   MESH_LOG_DIR=/tmp java -Dlogback.configurationFile=config/logback.xml \
+//     -cp 'runtime/cli/target/*' runtime/examples/Stock.java /tmp/stock
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
