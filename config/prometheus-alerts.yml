@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Nobody handles the waiting tasks of kind {{ $labels.subject }}."
-          description: "Start a peer or a worker with a handler for the kind, or cancel the tasks."
+          description: "Start a peer or a worker with a handler for the kind, or cancel the tasks on the live page."
       - alert: MeshBacklog
         expr: max by (job, subject) (mesh_alert{type="backlog"})
         for: 5m
@@ -29,7 +29,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tasks of kind {{ $labels.subject }} have failed in the last 15 minutes."
-          description: "The live page groups them by their errors. Fix the cause, and run them again."
+          description: "`mesh status` says whether a retry can help. The live page lists them by their errors."
       - alert: MeshBacklogNearlyFull
         expr: max by (job, kind) (mesh_kind_disk_share_used_ratio) >= 0.8
         for: 1m

@@ -65,8 +65,14 @@ function groupCard(group) {
       el('pre', group.error || '(no message)'),
       el('p.quiet.small',
         'Kind ', joined(kinds), group.kinds.length > KINDS_SHOWN && ` and ${group.kinds.length - KINDS_SHOWN} more`,
-        ' · last ', ago(group.latest), ' · such as ', joined(examples))),
+        ' · last ', ago(group.latest), ' · such as ', joined(examples)),
+      group.permanent > 0 && el('p.small', permanence(group))),
     form('Run again', (_, report) => runAgain(group, report)));
+}
+
+function permanence({ count, permanent }) {
+  const which = permanent < count ? ` ${number(permanent)} of these tasks` : '';
+  return `The handler says that a retry cannot help${which}. Change the handler or what it needs first, or submit corrected tasks.`;
 }
 
 /** Reports the outcome above the groups, because the group's own card goes away. */

@@ -29,7 +29,8 @@ final class FailureViews extends Views {
         "",
         "failures",
         INVOICES + " tasks of kind 'invoice' failed",
-        "mesh retry --all --kind invoice",
+        "to see an input: mesh task ",
+        "The handler says that a retry cannot help.",
         "Failures by error",
         "<b>no template</b> at /srv/");
 

@@ -65,7 +65,8 @@ public final class AlertRules {
             Alert.Type.UNHANDLED,
             name,
             "nobody handles kind '%s': %s".formatted(name, waiting(kind)),
-            "%s, or cancel the tasks; %s lists them".formatted(start, list(name, "queued"))));
+            "%s, or cancel the tasks on the live page; %s lists them"
+                .formatted(start, list(name, "queued"))));
   }
 
   /** Finds a kind whose workers take nothing, for example because they lack a capability. */
@@ -183,10 +184,21 @@ public final class AlertRules {
                 NEW_FAILURE.toMinutes(),
                 groups.size() == 1 ? "" : ", %d of them like this".formatted(groups.get(0).count()),
                 oneLine(groups.get(0).error()));
-    String remedy =
-        "%s lists the errors; fix the cause, and then: mesh retry --all %s"
-            .formatted(list(kind, "failed"), ShellWords.option("--kind", kind));
+    String remedy = list(kind, "failed") + " lists the errors; " + afterFailures(kind, recent);
     return new Alert(Alert.Type.FAILURES, kind, what, remedy);
+  }
+
+  /** Advises a retry only for tasks whose handler has not ruled it out. */
+  private static String afterFailures(String kind, List<FailedTask> tasks) {
+    List<FailedTask> curable = tasks.stream().filter(it -> !it.isPermanent()).toList();
+    if (curable.size() == tasks.size()) {
+      return "fix the cause, and then: mesh retry --all " + ShellWords.option("--kind", kind);
+    } else if (curable.isEmpty()) {
+      return "the handler says that a retry cannot help, so submit corrected tasks, or change the handler; to see an input: mesh task "
+          + ShellWords.operand(tasks.get(0).id());
+    }
+    return "the handler says that a retry cannot help %d of the tasks; for the others, fix the cause, and then run them again on the live page, or one by one: mesh retry %s"
+        .formatted(tasks.size() - curable.size(), ShellWords.operand(curable.get(0).id()));
   }
 
   private static String oneLine(String error) {

@@ -8,19 +8,27 @@ import java.time.Instant;
  *
  * @param error the beginning of the error, without colours
  * @param group the id of the task's {@link FailureGroup}
+ * @param isPermanent whether the handler has said that a retry cannot help
  */
-public record FailedTask(String id, String kind, Instant ended, String error, String group) {
+public record FailedTask(
+    String id, String kind, Instant ended, String error, String group, boolean isPermanent) {
 
   public static FailedTask of(TaskDetails task) {
     return of(
         task.view().id(),
         task.view().kind(),
         task.times().ended().orElse(task.times().submitted()),
-        task.view().error().orElse(""));
+        task.view().error().orElse(""),
+        task.isPermanentFailure());
   }
 
-  static FailedTask of(String id, String kind, Instant ended, String error) {
+  static FailedTask of(String id, String kind, Instant ended, String error, boolean isPermanent) {
     return new FailedTask(
-        id, kind, ended, ErrorPattern.withoutColours(error), ErrorPattern.idOf(error, id));
+        id,
+        kind,
+        ended,
+        ErrorPattern.withoutColours(error),
+        ErrorPattern.idOf(error, id),
+        isPermanent);
   }
 }

@@ -10,11 +10,18 @@ import java.util.stream.Collectors;
  *
  * @param id follows from the errors alone, so it is the same at all peers and at all times
  * @param error the error of the task that has failed last
+ * @param permanent how many of the tasks have failed permanently
  * @param kinds the kinds of the tasks, in alphabetical order
  * @param examples the ids of the last {@value #EXAMPLES} tasks that have failed
  */
 public record FailureGroup(
-    String id, String error, int count, Instant latest, List<String> kinds, List<String> examples) {
+    String id,
+    String error,
+    int count,
+    int permanent,
+    Instant latest,
+    List<String> kinds,
+    List<String> examples) {
   private static final int EXAMPLES = 3;
 
   /** Groups tasks. The largest group comes first. */
@@ -36,6 +43,7 @@ public record FailureGroup(
         latest.group(),
         latest.error(),
         newestFirst.size(),
+        (int) newestFirst.stream().filter(FailedTask::isPermanent).count(),
         latest.ended(),
         newestFirst.stream().map(FailedTask::kind).distinct().sorted().toList(),
         newestFirst.stream().map(FailedTask::id).limit(EXAMPLES).toList());

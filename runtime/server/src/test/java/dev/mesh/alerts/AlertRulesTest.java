@@ -60,7 +60,7 @@ class AlertRulesTest {
                 Alert.Type.UNHANDLED,
                 "-x",
                 "nobody handles kind '-x': 1100 tasks wait",
-                "start a peer or a worker with a handler for it, or cancel the tasks; 'mesh tasks --kind=-x --status queued' lists them")),
+                "start a peer or a worker with a handler for it, or cancel the tasks on the live page; 'mesh tasks --kind=-x --status queued' lists them")),
         alerts(new WaitingKind(kind("-x", 0, 600), false, false, hour(it -> it), NONE_ENDED)));
   }
 
@@ -120,14 +120,30 @@ class AlertRulesTest {
   void reportsOnlyNewFailuresWithTheirCommonestError() {
     List<FailedTask> tasks =
         List.of(
-            FailedTask.of("a", "mail", NOW, "no address"),
-            FailedTask.of("b", "mail", NOW.minusSeconds(1), "port 25 is closed\nat Smtp"),
-            FailedTask.of("c", "mail", NOW.minusSeconds(2), "port 587 is closed\nat Smtp"),
-            FailedTask.of("d", "print", NOW.minusSeconds(900), "no ink"));
+            FailedTask.of("a", "mail", NOW, "no address", false),
+            FailedTask.of("b", "mail", NOW.minusSeconds(1), "port 25 is closed\nat Smtp", false),
+            FailedTask.of("c", "mail", NOW.minusSeconds(2), "port 587 is closed\nat Smtp", false),
+            FailedTask.of("d", "print", NOW.minusSeconds(900), "no ink", false));
     FailureSample sample = new FailureSample(tasks, Map.of("mail", 3L, "print", 1L));
     assertEquals(
         List.of(
             "3 tasks of kind 'mail' failed in the last 15 minutes, 2 of them like this: port 25 is closed"),
         AlertRules.ofFailures(sample, NOW).listed().stream().map(Alert::what).toList());
+  }
+
+  @Test
+  void advisesARetryOnlyForFailuresThatAreNotPermanent() {
+    FailedTask permanent = FailedTask.of("-a", "mail", NOW, "no address", true);
+    FailedTask curable = FailedTask.of("b", "mail", NOW, "port 25 is closed", false);
+
+    assertTrue(remedy(curable).endsWith(": mesh retry --all --kind mail"));
+    assertTrue(remedy(permanent).endsWith("to see an input: mesh task -- -a"));
+    assertTrue(remedy(permanent, curable).contains("cannot help 1 of the tasks"));
+    assertTrue(remedy(permanent, curable).endsWith(": mesh retry b"));
+  }
+
+  private static String remedy(FailedTask... tasks) {
+    FailureSample sample = new FailureSample(List.of(tasks), Map.of("mail", (long) tasks.length));
+    return AlertRules.ofFailures(sample, NOW).listed().get(0).remedy();
   }
 }

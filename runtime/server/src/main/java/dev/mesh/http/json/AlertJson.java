@@ -39,6 +39,7 @@ public final class AlertJson {
     json.put("id", group.id())
         .put("error", group.error())
         .put("count", group.count())
+        .put("permanent", group.permanent())
         .put("latest", group.latest().toString());
     group.kinds().forEach(json.putArray("kinds")::add);
     group.examples().forEach(json.putArray("examples")::add);
