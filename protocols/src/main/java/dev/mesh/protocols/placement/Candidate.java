@@ -102,7 +102,7 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
     SortedSet<String> kinds = new TreeSet<>();
     bidders.forEach(bidder -> kinds.addAll(bidder.kinds()));
     List<String> named = kinds.stream().limit(MAX_NAMED).toList();
-    return "no peer has a handler for kind '%s'; the peers have handlers for %s%s"
+    return "no peer has a handler for kind '%s', and no outside worker asks for it now; the peers have handlers for %s%s"
         .formatted(
             kind,
             named.isEmpty() ? "nothing" : String.join(", ", named),

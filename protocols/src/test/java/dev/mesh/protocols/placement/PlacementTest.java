@@ -190,7 +190,8 @@ class PlacementTest {
     String kinds =
         Candidate.whyNone(List.of(peer("a", 1)), new Requirement("sing", Set.of(), Way.HASH));
     assertEquals(
-        "no peer has a handler for kind 'sing'; the peers have handlers for resize", kinds);
+        "no peer has a handler for kind 'sing', and no outside worker asks for it now; the peers have handlers for resize",
+        kinds);
     String capabilities = Candidate.whyNone(List.of(peer("a", 1, "gpu")), RESIZE);
     assertTrue(capabilities.endsWith("[gpu, ssd]; the best is a with 0.50"), capabilities);
   }

@@ -103,7 +103,8 @@ class DeskTest {
   void explainsWhyATaskWaits() {
     desk.submit("t");
     assertEquals(
-        Optional.of("no peer has a handler for kind 'work'; the peers have handlers for nothing"),
+        Optional.of(
+            "no peer has a handler for kind 'work', and no outside worker asks for it now; the peers have handlers for nothing"),
         found("t").why());
     desk.offer(A, 1);
     desk.submit("next");
