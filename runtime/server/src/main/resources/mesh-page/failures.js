@@ -12,23 +12,24 @@ const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? '' : '
 const joined = items => items.flatMap((item, i) => i ? [', ', item] : [item]);
 const folded = (label, items) => items.length > 0 && el('details.folded', el('summary', label), items);
 
-/** The tone of each type of alerts, and the link to its subject. */
+/** The tone and the words of each type of alerts, and the link to its subject. */
 const TYPES = {
-  'unhandled': { tone: 'bad', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
-  'backlog': { tone: 'warn', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
-  'late-schedule': { tone: 'warn', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },
-  'failures': { tone: 'bad', label: 'Show the failed tasks', href: kind => tasksOf('failed', kind) },
+  'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
+  'backlog': { tone: 'warn', topic: 'backlogs', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
+  'late-schedule': { tone: 'warn', topic: 'late schedules', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },
+  'failures': { tone: 'bad', topic: 'new failures', label: 'Show the failed tasks', href: kind => tasksOf('failed', kind) },
 };
 
 /** Shows the alerts in an answer of /v1/status. */
 export function alerts({ alerts: all = [], moreAlerts, uncheckedAlerts = [] }) {
   const isFirst = alert => all.filter(it => it.type === alert.type).indexOf(alert) < ALERTS_OF_TYPE;
   const others = all.filter(it => !isFirst(it));
+  const unchecked = uncheckedAlerts.map(type => TYPES[type]?.topic ?? type);
   return el('div.alerts',
     all.filter(isFirst).map(alertCard),
     folded(counted(others.length, 'more alert'), others.map(alertCard)),
     moreAlerts > 0 && el('p.quiet', `Not listed: ${counted(moreAlerts, 'more alert')}.`),
-    uncheckedAlerts.length > 0 && el('p.quiet', `Not checked, for lack of an answer: ${uncheckedAlerts.join(', ')}.`));
+    unchecked.length > 0 && el('p.quiet', `Not checked, for lack of an answer: ${unchecked.join(', ')}.`));
 }
 
 function alertCard({ type, subject, what, remedy }) {
