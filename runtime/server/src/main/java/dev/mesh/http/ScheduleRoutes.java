@@ -41,7 +41,7 @@ final class ScheduleRoutes {
     return List.of(
         Route.get("/v1/schedules", this::list).taking("after", "limit"),
         Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
-        Route.put("/v1/schedules/{name}", call -> put(read(call.path("name"), call.json()))),
+        Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json())),
         Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),
         Route.post("/v1/schedules/{name}/pause", call -> ok(schedules().pause(call.path("name")))),
         Route.post(
@@ -63,10 +63,19 @@ final class ScheduleRoutes {
     return status.thenApply(ScheduleRoutes::write).thenApply(JsonResponses::ok);
   }
 
-  private CompletionStage<Response> put(Schedule schedule) {
+  private CompletionStage<Response> put(String name, JsonNode json) {
+    Schedule schedule = read(name, json);
+    ObjectNode answer = object(name);
+    // Earlier releases accept an id, so it is not refused.
+    if (json.path("task").hasNonNull("id")) {
+      answer.put(
+          "warning",
+          "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
+              .formatted(schedule.task().id(), name));
+    }
     return schedules()
         .put(schedule)
-        .thenApply(next -> JsonResponses.ok(object(schedule.name()).put("next", next.toString())));
+        .thenApply(next -> JsonResponses.ok(answer.put("next", next.toString())));
   }
 
   private CompletionStage<Response> run(String name) {

@@ -1,6 +1,7 @@
 package dev.mesh.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -55,6 +56,16 @@ class ScheduleRoutesTest extends RouteTest {
     assertEquals("submitted", resumed.at("/runs/0/outcome").asText());
     send("DELETE", "/v1/schedules/report", "");
     assertEquals(404, send("POST", "/v1/schedules/report/run", "").statusCode());
+  }
+
+  @Test
+  void warnsThatTheIdOfTheTaskIsIgnored() throws Exception {
+    String body = "{\"when\": \"@yearly\", \"task\": {\"kind\": \"echo\", \"id\": \"mine\"}}";
+    assertEquals(
+        "the task's id 'mine' is ignored, because each run gets the id taxes:TIME; leave it out",
+        json(send("PUT", "/v1/schedules/taxes", body)).path("warning").asText());
+    assertFalse(json(put("taxes", "@yearly")).has("warning"));
+    assertEquals(200, send("DELETE", "/v1/schedules/taxes", "").statusCode());
   }
 
   @Test
