@@ -88,6 +88,8 @@ public final class ScheduleCommand implements Runnable {
       throw wrongUsage("give a command after --, or --kind");
     } else if (workdir != null && (command == null || workdir.isEmpty())) {
       throw wrongUsage("--workdir needs the name of a folder, and a command after --");
+    } else if (payload != null && command != null) {
+      mesh.console().report("mesh: a command gets no --payload; pass it as an argument instead");
     }
     ObjectNode schedule = Console.MAPPER.createObjectNode().put("when", when);
     putIfGiven(schedule, "zone", zone);

@@ -17,6 +17,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ScheduleCommandTest {
+  private final StringWriter errors = new StringWriter();
+
   @Test
   void sendsTheFolderOfTheCommand() throws IOException {
     String here = Path.of("").toAbsolutePath().toString();
@@ -24,8 +26,16 @@ class ScheduleCommandTest {
     assertEquals("/srv", addedPayload("--workdir", "/srv", "--", "ls").path("cwd").asText());
   }
 
+  @Test
+  void warnsThatACommandGetsNoPayload() throws IOException {
+    assertEquals("ls", addedPayload("--payload", "x", "--", "ls").at("/command/0").asText());
+    assertEquals(
+        "mesh: a command gets no --payload; pass it as an argument instead",
+        errors.toString().strip());
+  }
+
   /** Adds a schedule at a server that answers with the request's body. */
-  private static JsonNode addedPayload(String... arguments) throws IOException {
+  private JsonNode addedPayload(String... arguments) throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
@@ -44,7 +54,8 @@ class ScheduleCommandTest {
       all.addAll(List.of(arguments));
       StringWriter text = new StringWriter();
       PrintWriter out = new PrintWriter(text, true);
-      assertEquals(0, Main.execute(out, out, all.toArray(String[]::new)), text::toString);
+      PrintWriter err = new PrintWriter(errors, true);
+      assertEquals(0, Main.execute(out, err, all.toArray(String[]::new)), errors::toString);
       return Console.MAPPER.readTree(text.toString()).path("task").path("payload");
     } finally {
       server.stop(0);
