@@ -19,6 +19,7 @@ import java.util.TreeSet;
  */
 final class FailedInputs {
   private static final int MAX_LISTED = 20;
+  private static final int MAX_NAME_LENGTH = 500;
 
   private final String runGroup;
   private final NavigableSet<String> names = new TreeSet<>();
@@ -36,10 +37,19 @@ final class FailedInputs {
   /** Adds an input whose task has not succeeded. */
   synchronized void add(String name) {
     count++;
-    names.add(name);
+    names.add(shorten(name));
     if (names.size() > MAX_LISTED) {
       names.pollLast();
     }
+  }
+
+  private static String shorten(String name) {
+    int length = name.codePointCount(0, name.length());
+    if (length <= MAX_NAME_LENGTH) {
+      return name;
+    }
+    String start = name.substring(0, name.offsetByCodePoints(0, MAX_NAME_LENGTH));
+    return "%s... (%d characters)".formatted(start, length);
   }
 
   /** Notes that the task of such an input has the status {@code failed}, so a retry takes it. */

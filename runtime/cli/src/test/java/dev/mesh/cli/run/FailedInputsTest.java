@@ -2,6 +2,7 @@ package dev.mesh.cli.run;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +24,15 @@ class FailedInputsTest {
     assertEquals(Optional.empty(), hint());
     fail("a", "run-1");
     assertEquals(Optional.of("to run 1 of them again: mesh run --failed run-1"), hint());
+  }
+
+  @Test
+  void listsTheBeginningOfALongInput() {
+    failed.add("a".repeat(500));
+    failed.add("b".repeat(200_000));
+    assertEquals(
+        List.of("  " + "a".repeat(500), "  " + "b".repeat(500) + "... (200000 characters)"),
+        failed.listing());
   }
 
   @Test
