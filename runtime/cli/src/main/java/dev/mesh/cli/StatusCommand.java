@@ -20,6 +20,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -102,6 +103,9 @@ final class StatusCommand implements Callable<Integer> {
       status.set("upgrade", upgrade);
     }
     JsonNode groups = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/consensus");
+    if (!status.hasNonNull("leader") && status.has("verdict")) {
+      directoryLeader(groups).ifPresent(leader -> status.set("leader", leader));
+    }
     if (mesh.json()) {
       if (groups.isArray()) {
         status.set("groups", groups);
@@ -116,6 +120,16 @@ final class StatusCommand implements Callable<Integer> {
       print(groups, "pBFT", List.of("primary", "view", "commit", "applied", "tolerates"), console);
     }
     return EXIT_CODES.getOrDefault(diagnosis.path("verdict").asText(), ExitCode.NO_QUORUM);
+  }
+
+  /** Finds the leader of Raft group 0, which a peer's health names only if it has a replica. */
+  static Optional<JsonNode> directoryLeader(JsonNode groups) {
+    return groups
+        .valueStream()
+        .filter(it -> it.path("protocol").asText().equals("raft"))
+        .filter(it -> it.path("group").asText().equals("0") && it.hasNonNull("leader"))
+        .map(it -> it.get("leader"))
+        .findFirst();
   }
 
   private static long count(JsonNode peers, String status) {
