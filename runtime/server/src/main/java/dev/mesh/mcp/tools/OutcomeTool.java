@@ -10,7 +10,6 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.swarm.OutcomeCounts;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -155,9 +154,9 @@ final class OutcomeTool {
                         "basis",
                         String.format(
                             Locale.ROOT,
-                            "the most frequent outcome in %s; with 95%% confidence, its"
+                            "the most frequent outcome in %d reports; with 95%% confidence, its"
                                 + " rate is %.2f to %.2f",
-                            Plural.of(counts.total(), "report"),
+                            counts.total(),
                             it.low(),
                             it.high())));
     return counts.latestMetadata().isEmpty()
