@@ -73,10 +73,23 @@ final class CallHandler {
     overdue.fire(now, id -> open(id).ifPresent(it -> waiters.answerOverdue(replies.view(it), now)));
   }
 
-  /** Answers the calls that wait for the end of a task or of its group. */
-  void ended(TaskRecord task) {
-    waiters.ended(task);
+  /**
+   * Answers the calls that wait for the end of a task or of its group.
+   *
+   * @param task has the history from before the commit, which lacks the last steps
+   * @param hasSteps whether the stored record must be read, which searches a page of ended tasks
+   */
+  void ended(TaskRecord task, boolean hasSteps) {
+    waiters.ended(hasSteps && waiters.has(task.id()) ? stored(task.id()).orElse(task) : task);
     groupWaiters.ended(task.content());
+  }
+
+  private Optional<TaskRecord> stored(String id) {
+    return state
+        .find(id)
+        .map(TaskRow::record)
+        .or(() -> state.ended().find(id))
+        .filter(task -> !task.isOpen());
   }
 
   void receive(PeerId caller, Call call) {

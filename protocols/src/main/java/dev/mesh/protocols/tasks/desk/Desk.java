@@ -401,6 +401,11 @@ public final class Desk {
    *     in another way
    */
   void end(TaskRecord task, long token, End end, AfterCommit then) {
+    end(task, token, end, false, then);
+  }
+
+  /** Ends a task that may get entries in its history at the same time. */
+  void end(TaskRecord task, long token, End end, boolean hasNewSteps, AfterCommit then) {
     Draft draft = draft();
     draft.entry.end(task.id(), token, end);
     draft.then(
@@ -408,7 +413,7 @@ public final class Desk {
           then.run(verdict);
           if (verdict == Verdict.DONE) {
             awards.ended(task);
-            calls.ended(task.ended(end));
+            calls.ended(task.ended(end), hasNewSteps || !task.steps().finished().isEmpty());
             queue.ended(task);
           }
         });

@@ -191,7 +191,7 @@ final class Results {
   private void end(TaskRecord task, Result result, Status how, Bytes output, AfterCommit then) {
     boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
     End end = new End(how, output, result.startedAt(), desk.wall(), isPermanent);
-    desk.end(task, result.token(), end, then);
+    desk.end(task, result.token(), end, !result.commands().isEmpty(), then);
   }
 
   private void suspend(Result result, Wait wait, AfterCommit then) {

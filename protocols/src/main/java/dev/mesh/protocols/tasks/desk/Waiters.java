@@ -43,6 +43,10 @@ final class Waiters {
     return all.add(new Waiter(caller, call.number(), existing, call.withPayload(), until));
   }
 
+  boolean has(String task) {
+    return byTask.containsKey(task);
+  }
+
   /** Answers all calls that wait for a task. */
   void ended(TaskRecord task) {
     List<Waiter> all = byTask.remove(task.id());

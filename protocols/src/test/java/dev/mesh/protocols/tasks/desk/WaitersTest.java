@@ -1,0 +1,59 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A call that waits for the end of a task gets the same history as a later call. */
+class WaitersTest {
+  private final DeskFixture desk = new DeskFixture();
+
+  private AwardedTask start() {
+    desk.offer(A, 1);
+    desk.submit("t");
+    return desk.award(A);
+  }
+
+  private static StepCommand store(String name, String value) {
+    return new StepCommand.Store(name, Bytes.utf8(value));
+  }
+
+  private Steps answeredSteps() {
+    return ((Answer.Found) desk.answers.get(0)).task().record().steps();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCESS", "PERMANENT_FAILURE"})
+  void showsTheStepsThatComeWithTheResult(Outcome outcome) {
+    AwardedTask run = start();
+    desk.call(new Call.Get(desk.nextCall(), "t", 10_000));
+
+    desk.end(A, run, outcome, Bytes.EMPTY, store("ship", "sent"), store(StepNames.STATE, "2"));
+
+    Steps answered = answeredSteps();
+    assertEquals("sent", answered.find("ship").orElseThrow().result().asUtf8());
+    assertEquals("2", answered.find(StepNames.STATE).orElseThrow().result().asUtf8());
+    assertEquals(desk.view("t").record().steps().finished(), answered.finished());
+  }
+
+  @Test
+  void showsTheCleanupOfACancelledTask() {
+    desk.end(A, start(), Outcome.STEP, Bytes.EMPTY, store("reserve", ""));
+
+    desk.call(new Call.Cancel(desk.nextCall(), "t"));
+
+    assertEquals(
+        "t:cleanup", answeredSteps().find(StepNames.CLEANUP).orElseThrow().result().asUtf8());
+  }
+}
