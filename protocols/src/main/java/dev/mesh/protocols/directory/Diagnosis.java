@@ -200,7 +200,11 @@ public record Diagnosis(
       problems.add(
           new Finding(
               listed(leaderless) + " no leader, so writes fail there",
-              remedy(leaderless, answering, "wait a few seconds for the election")));
+              remedy(
+                  leaderless,
+                  answering,
+                  "wait a few seconds for the election; a state machine's group also needs its"
+                      + " applications to register the machine")));
     }
     int peers = directory.ringZones().size();
     List<GroupCheck> incomplete =

@@ -96,6 +96,7 @@ class DiagnosisTest {
     leader = Optional.empty();
     assertTrue(text(diagnosis().problems()).contains("Raft group 1 has no leader"));
     assertTrue(text(diagnosis().problems()).contains("wait a few seconds for the election"));
+    assertTrue(text(diagnosis().problems()).contains("register the machine"));
     checks.remove(C);
     assertTrue(text(diagnosis().problems()).contains("remedy=start c]"));
     assertEquals(Status.DEGRADED, diagnosis().status());
