@@ -1,7 +1,7 @@
 // Cancels many tasks, or runs them again: the selected rows of a list, or all tasks of its filter.
 
 import { form, number } from './dom.js';
-import { OPEN, cancel, cursorOf, list, parentOf, retry } from './taskapi.js';
+import { OPEN, cancel, cursorOf, isOrderedById, list, parentOf, retry } from './taskapi.js';
 
 const ACTIONS = [
   { words: what => `Cancel ${what}`, states: OPEN, change: cancel },
@@ -46,16 +46,16 @@ const scopeOf = ({ kind, group, idPrefix, since, until }) => [
   (since || until) && 'of the chosen time',
 ].filter(Boolean).join(' ') || 'of the whole mesh';
 
-/** Reads the oldest tasks of a filter, and stops when it has more than one click may change. */
+/** Reads the first tasks of a filter, and stops when it has more than one click may change. */
 async function find(filter, states, max) {
   const found = new Map();
-  const since = filter.since ?? new Date(0).toISOString(); // orders the list by time
+  const since = isOrderedById(filter) ? null : filter.since ?? new Date(0).toISOString(); // orders the list by time
   for (const status of states) {
     for (let after, hasMore = true; hasMore && found.size <= max;) {
       const page = await list({ ...filter, status, since, after, limit: PAGE });
       page.forEach(it => found.set(it.id, it));
       hasMore = page.length === PAGE;
-      after = hasMore && cursorOf(page.at(-1));
+      after = hasMore && cursorOf(page.at(-1), filter);
     }
   }
   return [...found.values()];

@@ -14,8 +14,11 @@ export const listAddress = filter => `#/tasks?${search(filter)}`;
 export const taskAddress = id => `#/tasks/${id}`;
 export const taskLink = id => el('a', { href: taskAddress(id) }, id);
 
-/** Returns the place after a task in a list that is ordered by time. */
-export const cursorOf = task => `${Date.parse(task.submitted)}~${task.id}`;
+/** Returns whether a list is ordered by id. No index has both id and time, so that order finds the start of an id fastest. */
+export const isOrderedById = ({ idPrefix, kind, since, until }) => Boolean(idPrefix) && !kind && !since && !until;
+
+/** Returns the place after a task in the list of a filter. */
+export const cursorOf = (task, filter) => isOrderedById(filter) ? task.id : `${Date.parse(task.submitted)}~${task.id}`;
 
 /** Returns the attempt of a task or of an event. The wake-up of a workflow begins no new one. */
 export const attemptOf = ({ attempt, wakeUps = 0 }) => attempt - wakeUps;

@@ -4,7 +4,7 @@ import { call } from './api.js';
 import { forFilter, forSelection } from './bulk.js';
 import { ago, badge, el, field, fill, form, number, table, time } from './dom.js';
 import { headline } from './output.js';
-import { ID_PATTERN, OPEN, between, cursorOf, listAddress, listPath, taskAddress, taskLink } from './taskapi.js';
+import { ID_PATTERN, OPEN, between, cursorOf, isOrderedById, listAddress, listPath, taskAddress, taskLink } from './taskapi.js';
 
 export { task } from './task.js';
 
@@ -22,7 +22,7 @@ export function tasks({ query, live }) {
     filters(filter),
     el('div.row.actions', rows.actions, forFilter(filter)),
     rows.element,
-    live(listPath({ ...filter, newestFirst: true, after, limit: PAGE }), rows.update),
+    live(listPath({ ...filter, newestFirst: !isOrderedById(filter), after, limit: PAGE }), rows.update),
     el('h2', 'Submit a task'),
     form('Submit', async values => location.assign(taskAddress((await call('POST', '/v1/tasks', values)).id)),
       field('Kind', { name: 'kind', value: 'echo', required: true }),
@@ -92,13 +92,13 @@ function selectableRows(filter, after) {
     const box = (label, ids) => el('input', { type: 'checkbox', name: label, 'aria-label': label, onchange: select(ids) });
     const pages = () => el('span.pages',
       after && el('a', { href: listAddress(filter) }, 'First page'),
-      more && el('a', { href: listAddress({ ...filter, after: cursorOf(page.at(-1)) }) }, 'Next page'));
+      more && el('a', { href: listAddress({ ...filter, after: cursorOf(page.at(-1), filter) }) }, 'Next page'));
     fill(element,
       page.length > 0 && el('p.row.quiet',
         el('label.inline', box('Select all rows', page.map(it => it.id)), 'Select all rows'),
         el('span.small', { role: 'status' }, selected.size > 0
           ? `${selected.size} selected. The rows stay in place meanwhile.`
-          : 'Newest first'),
+          : isOrderedById(filter) ? 'In the order of ids' : 'Newest first'),
         pages()),
       table(page, 'No task matches.', {
         Task: it => el('div.pick', box(`Select ${it.id}`, [it.id]), taskLink(it.id)),

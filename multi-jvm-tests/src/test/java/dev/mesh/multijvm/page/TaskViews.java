@@ -161,7 +161,7 @@ final class TaskViews extends Views {
             .enqueueAll(
                 IntStream.range(0, 3).mapToObj(i -> Task.of("sweep").id("yard-" + i)).toList()));
     browser.open(page + "tasks?idPrefix=yard-");
-    browser.awaitText("yard-2");
+    browser.awaitText("In the order of ids", "yard-2");
     browser.run(
         """
         return import('./page/bulk.js').then(({ forFilter }) => document.querySelector('.actions')
