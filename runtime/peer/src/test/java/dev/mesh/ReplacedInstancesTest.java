@@ -36,6 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplacedInstancesTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CALLERS = 4;
+
+  /** The run time of a task, so that an instance stops with running tasks. */
   private static final long TASK_MILLIS = 300;
 
   @TempDir private Path folder;

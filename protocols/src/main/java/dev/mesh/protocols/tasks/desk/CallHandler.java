@@ -76,8 +76,9 @@ final class CallHandler {
   /**
    * Answers the calls that wait for the end of a task or of its group.
    *
-   * @param task has the history from before the commit, which lacks the last steps
-   * @param hasSteps whether the stored record must be read, which searches a page of ended tasks
+   * @param task the ended task, without the steps that came with its result
+   * @param hasSteps whether the task has steps. Only then is the stored record read, because that
+   *     searches a page of ended tasks
    */
   void ended(TaskRecord task, boolean hasSteps) {
     waiters.ended(hasSteps && waiters.has(task.id()) ? stored(task.id()).orElse(task) : task);

@@ -1,6 +1,7 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
@@ -53,7 +54,7 @@ final class TaskHistory {
     }
     for (int i = 0; i < notes.size(); i++) {
       if (i == Tries.FIRST_NOTES && tries.dropped() > 0) {
-        String attempts = tries.dropped() == 1 ? "1 attempt is" : tries.dropped() + " attempts are";
+        String attempts = Plural.of(tries.dropped(), "attempt is", "attempts are");
         remark(notes.get(i - 1).at(), attempts + " no longer listed");
       }
       add(notes.get(i));
