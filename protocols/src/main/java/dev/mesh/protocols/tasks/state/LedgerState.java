@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
@@ -55,6 +56,7 @@ public final class LedgerState {
   final CurrentEntry entry = new CurrentEntry();
   final SortedSet<String> paused = new TreeSet<>();
   final KindTable kinds = new KindTable();
+  final LedgerBounds bounds;
   final BufferedRows rows;
   final Lines lines;
   final TaskTable tasks;
@@ -76,6 +78,11 @@ public final class LedgerState {
 
   /** Opens the state of a checkpoint. Reads the held tasks, the counts and the ids on the pages. */
   public LedgerState(Rows stored) {
+    this(stored, LedgerBounds.DEFAULT);
+  }
+
+  public LedgerState(Rows stored, LedgerBounds bounds) {
+    this.bounds = bounds;
     rows = new BufferedRows(stored);
     ended =
         new EndedTasks(rows, rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY));
@@ -94,6 +101,10 @@ public final class LedgerState {
 
   /** Applies an entry of the log. Read the returned verdicts with {@link LedgerEntry#verdict}. */
   public Bytes apply(Bytes logEntry) {
+    return apply(logEntry, 1, List.of());
+  }
+
+  public Bytes apply(Bytes logEntry, int level, List<String> discarded) {
     Bytes verdicts = LedgerEntry.apply(logEntry, rules);
     rules.endEntry();
     return verdicts;
