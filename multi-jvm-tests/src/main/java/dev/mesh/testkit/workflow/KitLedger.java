@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -92,7 +93,7 @@ class KitLedger {
 
   final void commit() {
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
-      desk.committed(state.apply(entry.get()));
+      desk.committed(state.apply(entry.get(), LedgerBounds.LOTS_LEVEL, List.of()));
     }
   }
 

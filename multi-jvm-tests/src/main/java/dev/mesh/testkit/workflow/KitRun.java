@@ -35,7 +35,8 @@ final class KitRun implements RunHost {
   private boolean isCutShort;
 
   KitRun(AwardedTask claimed, KitLedger ledger, StepCommands commands, ReplayCheck check) {
-    this.task = AwardedTask.of(ledger.state().heldTask(claimed.id()).orElseThrow().record());
+    this.task =
+        ledger.state().awardOf(ledger.state().heldTask(claimed.id()).orElseThrow().record());
     this.ledger = ledger;
     this.commands = commands;
     this.check = check;

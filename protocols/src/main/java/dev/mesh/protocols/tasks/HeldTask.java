@@ -2,7 +2,11 @@ package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 
 /** A task that a {@link Worker} holds. */
@@ -30,8 +34,10 @@ final class HeldTask {
   Optional<String> progress = Optional.empty();
   Optional<Result> result = Optional.empty();
 
-  /** The commands that the handler waits for the ledger to store. */
-  Optional<Result> steps = Optional.empty();
+  /** The reports of steps that the ledger has not confirmed. Only the first is under way. */
+  private final Deque<Result> steps = new ArrayDeque<>(0);
+
+  private long reports;
 
   /**
    * The time of the latest report of this task; before the first report, the time when the award
@@ -54,15 +60,44 @@ final class HeldTask {
 
   long bytes() {
     return (long) award.bytes()
-        + steps.map(Result::bytes).orElse(0)
+        + (steps.isEmpty() ? 0 : steps.stream().mapToInt(Result::bytes).sum())
         + result.map(Result::bytes).orElse(0);
+  }
+
+  /** Sends steps or the end of the run, in place of any steps that are not confirmed. */
+  void send(Result next, boolean isEnd, long now) {
+    List<Result> parts = next.parts();
+    int count = isEnd ? parts.size() - 1 : parts.size();
+    steps.clear();
+    parts.subList(0, count).forEach(it -> steps.add(it.numbered(++reports)));
+    result = isEnd ? Optional.of(parts.get(count)) : result;
+    sendNext(now);
+  }
+
+  private void sendNext(long now) {
+    reportedAt = now;
+    next().ifPresent(ledger::add);
+  }
+
+  private Optional<Result> next() {
+    return steps.isEmpty() ? result : Optional.of(steps.element());
+  }
+
+  /** Takes a confirmation, and returns whether the handler may go on because of it. */
+  boolean stored(StepId confirmation, long now) {
+    if (steps.isEmpty() || !confirmation.confirms(steps.element())) {
+      return false;
+    }
+    steps.remove();
+    sendNext(now);
+    return next().isEmpty();
   }
 
   /** Adds the whole state of the task to the next report. */
   void report(long now) {
     reportedAt = now;
     reported = true;
-    result.or(() -> steps).ifPresent(ledger::add);
+    next().ifPresent(ledger::add);
     if (result.isEmpty()) {
       ledger.add(new WorkerReport.Running(award.id(), award.token(), startedAt, progress));
     }
@@ -70,7 +105,7 @@ final class HeldTask {
 
   boolean isReportDue(long now) {
     long silence = now - reportedAt;
-    if (result.isPresent() || steps.isPresent()) {
+    if (next().isPresent()) {
       return silence >= REPEAT_AFTER_MILLIS;
     }
     return silence >= (reported ? REPORT_AGAIN_AFTER_MILLIS : REPORT_AFTER_MILLIS);

@@ -74,12 +74,10 @@ public record Orders(
       TaskContent content,
       List<Steps.Step> steps,
       boolean isCut) {
-    private static final int MAX_HISTORY_BYTES = 128 * 1024;
-
-    /** Returns the latest award of a task. */
-    public static AwardedTask of(TaskRecord task) {
+    /** Returns the latest award of a task, with the first entries of its history. */
+    public static AwardedTask of(TaskRecord task, List<Steps.Step> first) {
       TaskRecord.Award latest = task.award().orElseThrow();
-      List<Steps.Step> first = task.steps().page(0, MAX_HISTORY_BYTES);
+
       boolean isCut = first.size() < task.steps().finished().size();
       return new AwardedTask(
           task.id(), latest.token(), latest.attempt(), latest.at(), task.content(), first, isCut);
@@ -92,8 +90,24 @@ public record Orders(
     }
   }
 
-  /** Identifies stored commands by their run and their {@link WorkerReport.Result#lastEntry}. */
-  public record StepId(AwardId run, String name) {}
+  /**
+   * Identifies a stored report of a run.
+   *
+   * @param name its {@link WorkerReport.Result#lastEntry}, which several reports may share
+   * @param number its {@link WorkerReport.Result#number}; 0 if the worker or the leader is of
+   *     release 9199b788, which knows only the name
+   */
+  public record StepId(AwardId run, String name, long number) {
+    public static StepId of(WorkerReport.Result report) {
+      return new StepId(
+          new AwardId(report.id(), report.token()), report.lastEntry(), report.number());
+    }
+
+    /** Returns whether this confirms a report. */
+    boolean confirms(WorkerReport.Result report) {
+      return number == 0 ? name.equals(report.lastEntry()) : number == report.number();
+    }
+  }
 
   /** The id of a task and the fencing token of one of its awards. */
   public record AwardId(String id, long token) {}

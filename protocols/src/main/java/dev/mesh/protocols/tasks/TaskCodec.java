@@ -338,7 +338,7 @@ public final class TaskCodec {
     out.i64(orders.incarnation()).i64(orders.awardsSent()).i64(orders.bid());
     out.list(orders.awards(), TaskCodec::write);
     out.list(orders.confirmed(), TaskCodec::write);
-    out.list(orders.stored(), (it, to) -> write(it.run(), to.text(it.name())));
+    out.list(orders.stored(), TaskCodec::write);
     out.list(orders.revoked(), TaskCodec::write);
     out.list(orders.recalled(), TaskCodec::write);
   }
@@ -401,9 +401,16 @@ public final class TaskCodec {
     out.text(award.id()).i64(award.token());
   }
 
+  /** The number follows the name in one text. Only a worker that numbers its reports gets one. */
+  private static void write(StepId stored, BinaryWriter out) {
+    write(
+        stored.run(),
+        out.text(stored.name() + (stored.number() == 0 ? "" : " " + stored.number())));
+  }
+
   private static StepId readStepId(BinaryReader in) {
-    String name = in.text();
-    return new StepId(readAwardId(in), name);
+    String[] parts = in.text().split(" ", 2);
+    return new StepId(readAwardId(in), parts[0], parts.length == 1 ? 0 : Long.parseLong(parts[1]));
   }
 
   private static AwardId readAwardId(BinaryReader in) {

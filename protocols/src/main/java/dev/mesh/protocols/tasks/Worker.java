@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
@@ -46,6 +47,7 @@ public final class Worker {
    */
   private int held;
 
+  private final List<StepId> stored = new ArrayList<>();
   private final Set<AwardId> running = new HashSet<>();
   private long bytes;
   private long latestStartAt;
@@ -107,7 +109,7 @@ public final class Worker {
     }
     orders.revoked().forEach(it -> find(it).ifPresent(item -> drop(item, stop)));
     orders.confirmed().forEach(it -> find(it).ifPresent(item -> drop(item, stop)));
-    orders.stored().forEach(it -> find(it.run()).ifPresent(item -> stored(item, it.name())));
+    orders.stored().forEach(it -> find(it.run()).ifPresent(item -> stored(item, it, now)));
     orders.recalled().forEach(it -> find(it).ifPresent(item -> giveBack(item, withdraw)));
     return stop;
   }
@@ -159,11 +161,19 @@ public final class Worker {
     bytes -= item.bytes();
   }
 
-  private void stored(HeldTask item, String step) {
-    if (item.steps.filter(it -> it.lastEntry().equals(step)).isPresent()) {
-      bytes -= item.steps.get().bytes();
-      item.steps = Optional.empty();
+  private void stored(HeldTask item, StepId confirmation, long now) {
+    bytes -= item.bytes();
+    if (item.stored(confirmation, now)) {
+      stored.add(confirmation);
     }
+    bytes += item.bytes();
+  }
+
+  /** Returns the runs that may go on, because the ledger has stored their commands. */
+  public List<StepId> takeStored() {
+    List<StepId> taken = List.copyOf(stored);
+    stored.clear();
+    return taken;
   }
 
   /** Gives a task back to the ledger unless it has started. */
@@ -262,19 +272,18 @@ public final class Worker {
   }
 
   /**
-   * Records the commands of a run that goes on. The ledger stores them, and then confirms them in
-   * {@link Orders#stored}. A run must wait for that before it has further commands.
+   * Records the commands of a run that goes on. The run must wait until {@link #takeStored} names
+   * it, before it has further commands.
    */
   public void stepped(AwardId run, List<StepCommand> commands, long now) {
     Result steps = new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, commands);
-    find(run)
-        .ifPresent(
-            item -> {
-              item.steps = Optional.of(steps);
-              item.reportedAt = now;
-              bytes += steps.bytes();
-              item.ledger.add(steps);
-            });
+    find(run).ifPresent(item -> send(item, steps, false, now));
+  }
+
+  private void send(HeldTask item, Result result, boolean isEnd, long now) {
+    bytes -= item.bytes();
+    item.send(result, isEnd, now);
+    bytes += item.bytes();
   }
 
   /**
@@ -290,10 +299,7 @@ public final class Worker {
     HeldTask item = find(run).orElse(null);
     if (item != null) {
       offer.recordRun(item.award.content().readKind(), result.outcome(), nanos / 1e6, now);
-      bytes += result.bytes();
-      item.result = Optional.of(result.startedAt(item.startedAt));
-      item.reportedAt = now;
-      item.ledger.add(item.result.get());
+      send(item, result.startedAt(item.startedAt), true, now);
     } else if (result.commands().contains(StepCommand.Store.BEGUN)) {
       // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
       Result begun =

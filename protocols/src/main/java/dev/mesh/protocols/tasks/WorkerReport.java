@@ -1,11 +1,14 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,7 +88,8 @@ public record WorkerReport(
    * The result of a run of a handler, or of its latest steps.
    *
    * @param output the result, or the error as UTF-8; a {@link Steps.Wait} for {@link
-   *     Outcome#SUSPENDED}, and a {@link Continuation} for {@link Outcome#CONTINUED}
+   *     Outcome#SUSPENDED}, and a {@link Continuation} for {@link Outcome#CONTINUED}, and the
+   *     {@link #number} of a {@link Outcome#STEP}
    * @param commands what the handler has added to its history since its last result
    */
   public record Result(
@@ -95,6 +99,12 @@ public record WorkerReport(
       Outcome outcome,
       Bytes output,
       List<StepCommand> commands) {
+    /** The most bytes of commands in one message. */
+    private static final int PART_BYTES = 512 * 1024;
+
+    /** The largest output that fits into a message and into a log entry. */
+    private static final int MAX_OUTPUT_BYTES = 928 * 1024;
+
     public Result(String id, long token, long startedAt, Outcome outcome, Bytes output) {
       this(id, token, startedAt, outcome, output, List.of());
     }
@@ -103,7 +113,57 @@ public record WorkerReport(
       return new Result(id, token, time, outcome, output, commands);
     }
 
-    /** Returns the entry of the last command, which identifies a {@link Outcome#STEP}. */
+    /** Returns the report of steps with its number among the reports of the run, from 1. */
+    Result numbered(long number) {
+      Bytes binary = new BinaryWriter(Long.BYTES).i64(number).done();
+      return new Result(id, token, startedAt, outcome, binary, commands);
+    }
+
+    /** Returns the number of a report of steps; 0 if it has none. */
+    public long number() {
+      return outcome == Outcome.STEP && output.length() == Long.BYTES
+          ? new BinaryReader(output).i64()
+          : 0;
+    }
+
+    /**
+     * Splits the result into parts that each fit into a message. All but the last are reports of
+     * steps, and each must be stored before the next is sent.
+     */
+    public List<Result> parts() {
+      if (bytes() <= PART_BYTES) {
+        return List.of(this);
+      }
+      int firstChild =
+          (int) commands.stream().takeWhile(it -> !(it instanceof StepCommand.StartChild)).count();
+      List<Result> parts = new ArrayList<>();
+      for (List<StepCommand> some :
+          StepCommand.split(
+              StepCommand.withStepsBefore(firstChild, commands),
+              StepCommand::encodedBytes,
+              PART_BYTES)) {
+        parts.add(new Result(id, token, 0, Outcome.STEP, Bytes.EMPTY, some));
+      }
+      if (outcome != Outcome.STEP) {
+        parts.removeIf(it -> it.commands().isEmpty());
+        parts.add(new Result(id, token, startedAt, outcome, output).failedIfTooLarge());
+      }
+      return parts;
+    }
+
+    /** Returns a failure in place of a result that no log entry can hold. */
+    public Result failedIfTooLarge() {
+      if (output.length() <= MAX_OUTPUT_BYTES) {
+        return this;
+      }
+      String error =
+          "the end of the run has %d bytes, more than %d; continue as new with a smaller payload, or take signals of fewer names"
+              .formatted(output.length(), MAX_OUTPUT_BYTES);
+      return new Result(
+          id, token, startedAt, Outcome.PERMANENT_FAILURE, Bytes.utf8(error), commands);
+    }
+
+    /** Returns the entry of the last command. */
     public String lastEntry() {
       return commands.isEmpty() ? "" : commands.get(commands.size() - 1).entry();
     }

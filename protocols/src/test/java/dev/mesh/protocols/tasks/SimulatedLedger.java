@@ -44,7 +44,7 @@ final class SimulatedLedger {
 
   /** Applies an entry at a replica. All replicas must give the same verdicts. */
   Bytes apply(int index, LedgerState state) {
-    Bytes result = state.apply(entries.get(index));
+    Bytes result = state.apply(entries.get(index), 2, List.of());
     if (index < verdicts.size()) {
       assertEquals(verdicts.get(index), result, "replicas differ about entry " + index);
     } else {

@@ -113,7 +113,7 @@ class WorkerTest {
   }
 
   private void confirmStep(AwardId run, String step) {
-    List<StepId> stored = List.of(new StepId(run, step));
+    List<StepId> stored = List.of(new StepId(run, step, 0));
     worker.receive(
         0,
         new Orders(

@@ -32,4 +32,10 @@ public final class RecentClaims {
     latest.values().removeIf(at -> now - at > Minute.MILLIS);
     latest.keySet().forEach(it -> visitor.accept(it.name(), it.kinds()));
   }
+
+  /** Returns whether a program has asked for tasks of a kind. */
+  public boolean has(String kind, long now) {
+    return latest.entrySet().stream()
+        .anyMatch(it -> now - it.getValue() <= Minute.MILLIS && it.getKey().kinds().contains(kind));
+  }
 }

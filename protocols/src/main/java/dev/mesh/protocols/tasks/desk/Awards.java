@@ -110,7 +110,7 @@ final class Awards {
   /** Writes the start of a task to the log, if a rate limit needs it. */
   private void recordStart(String id, long token, long startedAt) {
     if (state.heldTask(id).filter(TaskRow::awaitsStart).isPresent()) {
-      Drafts.Draft draft = desk.draft();
+      Drafts.Draft draft = draftFor(id);
       draft.entry.started(id, token, startedAt);
       draft.then(verdict -> {});
     }
@@ -214,7 +214,7 @@ final class Awards {
           task.id(),
           new LastReport(
               award.token(), startedAt, lastReport.flatMap(LastReport::progress), now, sent));
-      desk.worker(holder).ifPresent(worker -> worker.award(task));
+      desk.worker(holder).ifPresent(worker -> worker.award(state.awardOf(task)));
     }
   }
 
@@ -249,7 +249,10 @@ final class Awards {
       String error =
           "%s workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
       desk.end(
-          task, token, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), verdict -> {});
+          state.heldTask(task.id()).orElseThrow(),
+          token,
+          new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()),
+          verdict -> {});
     } else {
       takeBack(task, ran, why);
     }
@@ -268,7 +271,7 @@ final class Awards {
    */
   void giveBack(String id, long token, boolean lost, String why) {
     queue.withhold(id);
-    Drafts.Draft draft = desk.draft();
+    Drafts.Draft draft = draftFor(id);
     draft.entry.giveBack(id, token, lost, why);
     draft.then(
         verdict -> {
@@ -277,5 +280,9 @@ final class Awards {
           }
           queue.resumeSoon(id);
         });
+  }
+
+  private Drafts.Draft draftFor(String id) {
+    return state.heldTask(id).map(task -> desk.drafts().latest(task, 0)).orElseGet(desk::draft);
   }
 }

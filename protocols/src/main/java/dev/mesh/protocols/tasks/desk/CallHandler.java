@@ -5,9 +5,11 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
@@ -17,6 +19,9 @@ import java.util.Set;
 
 /** Handles the calls that applications send to the ledger's leader. */
 final class CallHandler {
+  /** A cancel of a group that takes longer is answered with the counts so far, and goes on. */
+  private static final long CANCEL_ANSWER_MILLIS = 2_000;
+
   private final Desk desk;
   private final LedgerState state;
   private final Desk.Parts parts;
@@ -76,12 +81,15 @@ final class CallHandler {
   /**
    * Answers the calls that wait for the end of a task or of its group.
    *
-   * @param task the ended task, without the steps that came with its result
-   * @param hasSteps whether the task has steps. Only then is the stored record read, because that
-   *     searches a page of ended tasks
+   * @param task the task before its end, without the steps that came with its result
+   * @param hasSteps whether the task may have steps. Only then is the stored record read, because
+   *     that searches a page of ended tasks
    */
-  void ended(TaskRecord task, boolean hasSteps) {
-    waiters.ended(hasSteps && waiters.has(task.id()) ? stored(task.id()).orElse(task) : task);
+  void ended(TaskRecord task, End end, boolean hasSteps) {
+    if (waiters.has(task.id())) {
+      Optional<TaskRecord> stored = hasSteps ? stored(task.id()) : Optional.empty();
+      waiters.ended(stored.orElseGet(() -> task.ended(end)));
+    }
     groupWaiters.ended(task.content());
   }
 
@@ -162,8 +170,11 @@ final class CallHandler {
     } else if (call instanceof Call.ListHeld it) {
       replies.answer(caller, listHeld(it));
     } else if (call instanceof Call.CancelGroup it) {
-      parts.chores().cancelGroup(it.group());
-      getGroup(caller, it, it.group(), Call.Get.UNTIL_END);
+      parts
+          .chores()
+          .cancelGroup(it.group(), () -> getGroup(caller, it, it.group(), CANCEL_ANSWER_MILLIS));
+    } else {
+      throw new IllegalArgumentException("no rule for " + call.getClass().getSimpleName());
     }
   }
 
@@ -203,7 +214,7 @@ final class CallHandler {
   }
 
   private void cancel(PeerId caller, Call.Cancel call) {
-    Optional<TaskRecord> task = state.openTask(call.id());
+    Optional<TaskRow> task = state.findBrief(call.id()).filter(it -> it.record().isOpen());
     if (task.isEmpty()) {
       replies.find(caller, call, call.id());
     } else {
@@ -227,17 +238,17 @@ final class CallHandler {
 
   /** Runs a task again if it has failed, and answers with its state. */
   private void retry(PeerId caller, Call.Retry call) {
-    Optional<TaskRecord> failed =
-        state.findBrief(call.id()).map(TaskRow::record).filter(TaskRecord::hasFailed);
+    Optional<TaskRow> failed = state.findBrief(call.id()).filter(it -> it.record().hasFailed());
     if (failed.isEmpty()) {
       replies.find(caller, call, call.id());
-    } else if (failed.get().content().isPayloadUnknown()) {
+    } else if (failed.get().record().content().isPayloadUnknown()) {
       String message =
-          "task '%s' was migrated without its payload; submit it again under a new id"
+          "task '%s' was migrated or discarded without its payload; submit it again under a new id"
               .formatted(call.id());
       replies.refuse(caller, call, Reason.INVALID, message);
     } else {
-      Draft draft = desk.draft();
+      long watches = (long) failed.get().waits().tasks().size() * LedgerBounds.TOUCH_BYTES;
+      Draft draft = desk.drafts().latestWithParent(failed.get(), watches);
       draft.entry.reopen(call.id());
       draft.then(verdict -> replies.find(caller, call, call.id()));
     }
@@ -282,7 +293,7 @@ final class CallHandler {
           } else {
             String message =
                 "%d kinds are paused, and kind '%s' cannot be: resume another one first"
-                    .formatted(LedgerState.MAX_PAUSED, call.kind());
+                    .formatted(state.bounds().pausedKinds(), call.kind());
             replies.refuse(caller, call, Reason.INVALID, message);
           }
         });

@@ -6,18 +6,19 @@ import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.heads.Queues;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskLists;
 import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 
 /**
  * What the leader does to tasks without being asked each time: it ends tasks at their deadline or
@@ -25,19 +26,34 @@ import java.util.function.BiConsumer;
  * of it goes in lots, so that a million tasks do not hold up the others.
  */
 final class Chores {
-  /** The most changes for chores that are uncommitted at once. */
-  private static final int LOT = 500;
+  /** A task that waits for a worker holds back later tickets for a permit for so long... */
+  private static final long HOLD_BACK_MILLIS = 5_000;
+
+  /** ...in each period of this length, so that busy workers do not leave the permit unused. */
+  private static final long HOLD_BACK_EVERY_MILLIS = 30_000;
+
+  private static final int MAX_RIVALS = 10_000;
+
+  /**
+   * A pass over the open tasks of a group that is being cancelled.
+   *
+   * @param order the pass cancels the tasks below this order
+   * @param last the id of the last task so far
+   */
+  private record Pass(long order, String last) {}
 
   private final Desk desk;
   private final LedgerState state;
   private final Awards awards;
   private final LineHeads timers;
   private final LineHeads tickets;
+  private final Map<String, Pass> cancels = new LinkedHashMap<>();
 
-  /** The task groups that are being cancelled, each with the id of the last task so far. */
-  private final Map<String, String> cancels = new LinkedHashMap<>();
+  /** When each task began to hold tickets back. */
+  private final Map<String, Long> rivals = new HashMap<>();
 
-  private int uncommitted;
+  /** The work of the chores that are not committed yet. */
+  private long uncommitted;
 
   Chores(Desk desk, LedgerState state, Awards awards, Queues queues) {
     this.desk = desk;
@@ -45,88 +61,207 @@ final class Chores {
     this.awards = awards;
     this.timers = queues.of(Line.Purpose.TIMER);
     this.tickets = queues.of(Line.Purpose.TICKET);
-  }
-
-  /** Begins to cancel the open tasks of a group. */
-  void cancelGroup(String name) {
-    cancels.put(name, "");
+    state.cancelledGroups().forEach(this::beginPass);
   }
 
   /** Adds the changes that are due to the draft. */
   void run() {
     if (tickets.lines() > 0) {
-      tickets.serve(
-          it -> !state.isPaused(Requirement.kindOf(it)), it -> take(tickets, it, this::grant));
+      grantTickets();
+    }
+    // Timers and groups each get a part of the lot, so that neither waits for the other.
+    if (!cancels.isEmpty() && uncommitted <= lotBytes() / 2) {
+      cancelNext(
+          cancels.keySet().iterator().next(), timers.lines() > 0 ? lotBytes() / 2 : lotBytes());
     }
     if (timers.lines() > 0) {
-      timers.serve(any -> true, it -> take(timers, it, this::onTimer));
-    }
-    if (!cancels.isEmpty() && uncommitted <= LOT / 2) {
-      cancelNext(cancels.keySet().iterator().next());
+      timers.serve(any -> true, this::onTimer);
     }
   }
 
-  private boolean take(LineHeads lines, Place place, BiConsumer<Place, AfterCommit> change) {
-    if (uncommitted >= LOT) {
-      return false;
+  /** Stops the running children of a stopped parent ahead of their many siblings. */
+  void tick() {
+    for (TaskRow task : state.heldOrphans()) {
+      if (!timers.isWithheld(task.id())) {
+        stop(task, Status.CANCELLED, take(timers, task.id(), task.weight()));
+      }
     }
-    String id = place.position().id();
+  }
+
+  /** Chores take half of an entry, and leave the rest to other tasks. */
+  private long lotBytes() {
+    return state.bounds().lotBytes() / 2;
+  }
+
+  /** Counts a chore, and keeps its task from another one until the returned action has run. */
+  private AfterCommit take(LineHeads lines, String id, long work) {
     lines.withhold(id);
-    uncommitted++;
-    change.accept(
-        place,
-        verdict -> {
-          uncommitted--;
-          lines.release(id);
-        });
-    return true;
+    uncommitted += work;
+    return verdict -> {
+      uncommitted -= work;
+      lines.release(id);
+    };
   }
 
-  private void grant(Place ticket, AfterCommit then) {
-    Draft draft = desk.draft();
-    draft.entry.grant(ticket.position().id());
+  // ---- permits
+
+  private void grantTickets() {
+    List<String> heldBack = new ArrayList<>();
+    tickets.serve(
+        it -> !state.isPaused(Requirement.kindOf(it)),
+        ticket -> {
+          String id = ticket.position().id();
+          if (uncommitted >= 2 * lotBytes()) {
+            return false;
+          } else if (state.rivalsOf(id).stream().anyMatch(it -> holdsBack(it, ticket))) {
+            tickets.withhold(id);
+            heldBack.add(id);
+          } else {
+            Draft draft = desk.draft();
+            draft.entry.grant(id);
+            draft.then(take(tickets, id, LedgerBounds.TOUCH_BYTES));
+          }
+          return true;
+        });
+    heldBack.forEach(tickets::release);
+  }
+
+  /** A ticket needs no free worker, so it would always get a permit before an older task here. */
+  private boolean holdsBack(Place rival, Place ticket) {
+    if (!rival.isDue(desk.stamp())
+        || Place.BY_RANK.compare(rival, ticket) > 0
+        || !desk.hasAnyWorkerFor(rival.line().requirement())) {
+      return false;
+    } else if (rivals.size() >= MAX_RIVALS) {
+      rivals.clear();
+    }
+    long since = rivals.computeIfAbsent(rival.position().id(), any -> desk.now());
+    return (desk.now() - since) % HOLD_BACK_EVERY_MILLIS < HOLD_BACK_MILLIS;
+  }
+
+  /** Gives a permit back at once if no worker can run the task that has just got it. */
+  void granted(String id) {
+    if (state.worksInLots() && !timers.isWithheld(id)) {
+      state
+          .findBrief(id)
+          .filter(it -> it.record().isOpen() && !it.record().isHeld())
+          .filter(it -> it.permit().isHeld() && !it.permit().isShelved())
+          .filter(it -> !desk.hasAnyWorkerFor(it.requirement()))
+          .ifPresent(it -> yieldPermit(it, take(timers, id, it.weight())));
+    }
+  }
+
+  private void yieldPermit(TaskRow task, AfterCommit then) {
+    Draft draft = desk.drafts().latest(task, 0);
+    if (state.worksInLots() && !desk.hasAnyWorkerFor(task.requirement())) {
+      draft.entry.shelve(task.id());
+    } else {
+      draft.entry.yieldPermit(task.id());
+    }
     draft.then(then);
   }
 
-  private void onTimer(Place timer, AfterCommit then) {
-    TaskRow task = state.findBrief(timer.position().id()).orElseThrow();
-    if (timer.line().equals(Line.DEADLINES)) {
-      stop(task.record(), Status.EXPIRED, then);
+  // ---- timers
+
+  private boolean onTimer(Place timer) {
+    if (uncommitted >= lotBytes()) {
+      return false;
+    }
+    String id = timer.position().id();
+    AfterCommit then = take(timers, id, LedgerBounds.TOUCH_BYTES + timer.position().bytes());
+    desk.faults()
+        .guard(id, 0, () -> onTimer(timer.line(), state.findBrief(id).orElseThrow(), then), then);
+    return true;
+  }
+
+  private void onTimer(Line line, TaskRow task, AfterCommit then) {
+    if (line.equals(Line.DEADLINES)) {
+      stop(task, Status.EXPIRED, then);
     } else if (task.isAbandoned()) {
-      stop(task.record(), Status.CANCELLED, then);
+      stop(task, Status.CANCELLED, then);
     } else if (task.waits().failed().isPresent()) {
       String error =
           "it did not run because task '%s', which it waits for, did not complete; retry that task first"
               .formatted(task.waits().failed().get());
-      desk.end(task.record(), 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
+      desk.end(task, 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
+    } else if (task.permit().isHeld()) {
+      yieldPermit(task, then);
     } else {
-      Draft draft = desk.draft();
-      if (task.permit().isHeld()) {
-        draft.entry.yieldPermit(task.id());
-      } else {
-        draft.entry.offerAgain(task.id());
-      }
+      Draft draft = desk.drafts().latest(task, 0);
+      draft.entry.offerAgain(task.id());
       draft.then(then);
     }
   }
 
-  private void cancelNext(String group) {
-    List<TaskRow> next = TaskLists.openTasks(state, group, cancels.remove(group), LOT);
-    uncommitted += next.size();
-    next.forEach(task -> stop(task.record(), Status.CANCELLED, verdict -> uncommitted--));
-    if (next.size() == LOT) {
-      cancels.put(group, next.get(LOT - 1).id()); // behind the other groups
+  // ---- cancels
+
+  /**
+   * Begins to cancel the tasks that a group has now. From level 2 on, the log records that, so the
+   * next leader goes on with it.
+   */
+  void cancelGroup(String name, Runnable then) {
+    if (state.worksInLots() && state.group(name).isPresent()) {
+      Draft draft = desk.draft();
+      draft.entry.cancelGroup(name);
+      draft.then(
+          verdict -> {
+            beginPass(name);
+            then.run();
+          });
+    } else {
+      cancels.putIfAbsent(name, new Pass(Long.MAX_VALUE, ""));
+      then.run();
     }
   }
 
+  private void beginPass(String group) {
+    state.cancelOf(group).ifPresent(order -> cancels.putIfAbsent(group, new Pass(order, "")));
+  }
+
+  private void cancelNext(String group, long workBytes) {
+    Pass pass = cancels.remove(group);
+    int most = (int) Math.max(1, workBytes / LedgerBounds.TOUCH_BYTES);
+    List<TaskRow> next = TaskLists.openTasks(state, group, pass.last(), most);
+    int count = 0;
+    for (long left = workBytes; count < next.size() && (count == 0 || left > 0); count++) {
+      TaskRow task = next.get(count);
+      left -= task.weight();
+      if (task.record().order() < pass.order()) {
+        uncommitted += task.weight();
+        stop(task, Status.CANCELLED, verdict -> uncommitted -= task.weight());
+      }
+    }
+    if (count < next.size() || count == most) {
+      cancels.put(group, new Pass(pass.order(), next.get(count - 1).id())); // behind the others
+      desk.drafts().latest(0); // its commit brings the next turn, also if no task was cancelled
+    } else {
+      endPass(group, pass);
+    }
+  }
+
+  private void endPass(String group, Pass pass) {
+    if (state.cancelOf(group).isPresent() && pass.order() != Long.MAX_VALUE) {
+      Draft draft = desk.draft();
+      draft.entry.groupCancelled(group, pass.order());
+      draft.then(verdict -> beginPass(group)); // a later call may have added tasks
+    } else {
+      beginPass(group);
+    }
+  }
+
+  /** Returns whether {@link #run} has no cancel to go on with. */
+  boolean isIdle() {
+    return cancels.isEmpty();
+  }
+
   /** Ends a task without a result, and stops its handler. */
-  void stop(TaskRecord task, Status how, AfterCommit then) {
+  void stop(TaskRow task, Status how, AfterCommit then) {
     desk.end(
         task,
         0,
         new End(how, Bytes.EMPTY, 0, desk.wall()),
         verdict -> {
-          awards.revoke(task);
+          awards.revoke(task.record());
           then.run(verdict);
         });
   }

@@ -9,7 +9,6 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.activity.RecentClaims;
-import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -37,7 +36,7 @@ final class Claims {
 
   private static final int PREVIEW_BYTES = 400;
   private static final Comparator<Place> BY_PRIORITY =
-      Comparator.<Place>comparingInt(it -> -it.line().priority()).thenComparing(LineHeads.BY_RANK);
+      Comparator.<Place>comparingInt(it -> -it.line().priority()).thenComparing(Place.BY_RANK);
 
   /** A claim that has no task yet. */
   private record Waiting(PeerId caller, Claim claim, long until) {}
@@ -63,6 +62,9 @@ final class Claims {
   private final List<Waiting> waiting = new ArrayList<>();
 
   private final RecentClaims recent = new RecentClaims();
+
+  /** The kinds of the tasks that programs have asked for by id. */
+  private final RecentClaims recentById = new RecentClaims();
 
   /** The time of the latest {@link #assign(long)}. */
   private long assignedAt;
@@ -117,7 +119,7 @@ final class Claims {
           .flatMap(state::heldTask)
           .map(TaskRow::record)
           .filter(task -> isHeldUnder(claim.worker().session(), task))
-          .map(AwardedTask::of)
+          .map(state::awardOf)
           .stream()
           .toList();
     }
@@ -133,7 +135,7 @@ final class Claims {
   Answer.Ready listReady(Call.ListReady call) {
     List<Preview> ready =
         queue.due(requirement -> isFor(call, requirement), call.limit()).stream()
-            .sorted(call.capabilities().isPresent() ? LineHeads.BY_RANK : BY_PRIORITY)
+            .sorted(call.capabilities().isPresent() ? Place.BY_RANK : BY_PRIORITY)
             .limit(call.limit())
             .map(it -> preview(state.openTask(it.position().id()).orElseThrow()))
             .toList();
@@ -169,7 +171,7 @@ final class Claims {
   private List<AwardedTask> held(WorkerId worker) {
     return state.heldTasks().stream()
         .filter(task -> task.award().orElseThrow().worker().equals(worker))
-        .map(AwardedTask::of)
+        .map(state::awardOf)
         .toList();
   }
 
@@ -213,7 +215,7 @@ final class Claims {
 
   private void committed(Waiting it, Batch batch, Optional<TaskRecord> awarded) {
     batch.uncommitted--;
-    awarded.map(AwardedTask::of).ifPresent(batch.awards::add);
+    awarded.map(state::awardOf).ifPresent(batch.awards::add);
     if (batch.uncommitted > 0) {
       return;
     }
@@ -234,6 +236,12 @@ final class Claims {
     Claim claim = it.claim();
     if (claim.wanted().task().isEmpty()) {
       recent.add(claim.worker().peer().value(), claim.wanted().kinds(), assignedAt);
+    } else {
+      claim
+          .wanted()
+          .task()
+          .flatMap(state::findBrief)
+          .ifPresent(task -> recentById.add("", Set.of(task.kind()), assignedAt));
     }
     answers.accept(it.caller(), new Answer.Claimed(claim.number(), tasks));
   }
@@ -243,6 +251,13 @@ final class Claims {
     recent.forEach(now, visitor);
     waiting.forEach(
         it -> visitor.accept(it.claim().worker().peer().value(), it.claim().wanted().kinds()));
+  }
+
+  /** Returns whether a program waits for tasks of a kind, or has recently asked for one. */
+  boolean isWanted(String kind, long now) {
+    return recent.has(kind, now)
+        || recentById.has(kind, now)
+        || waiting.stream().anyMatch(it -> it.claim().wanted().kinds().contains(kind));
   }
 
   /**

@@ -7,7 +7,9 @@ import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.LedgerCalls;
 import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.WorkerReport;
@@ -15,15 +17,19 @@ import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.Queues;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +60,7 @@ import java.util.function.Supplier;
  *   <li>what happens to a dead peer's tasks: {@link Awards};
  *   <li>deadlines, and tasks behind a failed one: {@link Chores};
  *   <li>how long ended tasks are kept: {@link Forgetting};
+ *   <li>the size and the work of an entry: {@link Drafts}; a rule that throws: {@link Faults};
  *   <li>which awards and results are accepted: {@link LedgerState}.
  * </ul>
  */
@@ -128,10 +135,12 @@ public final class Desk {
   private final KindReport kinds;
   private final Post post;
   private final WorkerAccounts workers = new WorkerAccounts();
-  private final Drafts drafts = new Drafts();
+  private final Drafts drafts;
+  private final Faults faults = new Faults(this);
   private HashPlacement ring;
   private WorkerLiveness latestPresent = WorkerLiveness.NONE;
   private long checkAt;
+  private boolean isBounding;
 
   /**
    * Creates the desk of a replica that has become the leader. The desk follows the state until
@@ -150,12 +159,13 @@ public final class Desk {
     this.state = state;
     this.ledger = ledger;
     this.ring = ring;
+    drafts = new Drafts(state);
     clock = new LedgerClock(state.stamp(), now);
     queues = new Queues(state, clock);
     long maxHeldBytes = settings.maxHeldBytes() / ledger.count();
     queue = new TaskQueue(this, state, maxHeldBytes, queues.of(Line.Purpose.WORKER), ring);
     shares = new DiskShares(state.kinds(), settings, ledger.count());
-    results = new Results(this, state, settings, shares, random);
+    results = new Results(this, state, settings, new ChildRoom(state, shares, queues), random);
     timeouts = new AttemptTimeouts(this, state, results);
     awards = new Awards(this, state, queue, settings.lostAfterMillis());
     chores = new Chores(this, state, awards, queues);
@@ -165,7 +175,7 @@ public final class Desk {
             this, state, new Parts(queues, queue, awards, results, chores, shares, replies));
     forgetting = new Forgetting(this, state, settings, ledger.count());
     kinds = new KindReport(state, queues, shares, forgetting, awards);
-    post = new Post(this, state.mail());
+    post = new Post(this, state, chores);
   }
 
   /** Ends the desk of a replica that no longer leads. */
@@ -181,6 +191,8 @@ public final class Desk {
     return state.kinds().openTasks() == 0
         && queues.lines() == 0
         && drafts.isEmpty()
+        && !state.hasWorkLeft()
+        && chores.isIdle()
         && calls.isIdle()
         && post.isIdle();
   }
@@ -218,6 +230,10 @@ public final class Desk {
     queue.tick(now);
     calls.tick(now);
     timeouts.tick(now);
+    chores.tick();
+    if (drafts.isEmpty() && state.isStalled()) {
+      drafts.next();
+    }
     boolean changed = !present.equals(latestPresent);
     if (changed || now >= checkAt) {
       latestPresent = present;
@@ -253,8 +269,17 @@ public final class Desk {
 
   // ---- entries
 
+  /** Returns the entry for a change that touches little. */
   Draft draft() {
-    return drafts.latest();
+    return drafts.latest(LedgerBounds.TOUCH_BYTES);
+  }
+
+  Drafts drafts() {
+    return drafts;
+  }
+
+  Faults faults() {
+    return faults;
   }
 
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
@@ -264,9 +289,24 @@ public final class Desk {
     calls.assignClaimed();
     // The next leader must learn of a jump of the clock, even if nothing else happens.
     if (drafts.isEmpty() && (state.hasWorkLeft() || clock.hasJumpedSince(state.stamp()))) {
-      drafts.latest();
+      drafts.next();
     }
+    boundResults();
     return drafts.take(clock.stamp(), ledger);
+  }
+
+  /** Tells the replicas how much space results may take, along with other changes. */
+  private void boundResults() {
+    long bound = Math.max(shares.withReserve(), state.bounds().historyBytes());
+    if (state.worksInLots()
+        && !isBounding
+        && !drafts.isEmpty()
+        && Math.abs(bound - state.resultsBound()) > bound / 16) {
+      isBounding = true;
+      Draft draft = draft();
+      draft.entry.boundResults(bound);
+      draft.then(verdict -> isBounding = false);
+    }
   }
 
   /** Puts back the entry that was taken last, because the log has no room for it now. */
@@ -293,13 +333,18 @@ public final class Desk {
    * @param verdicts the result of {@link LedgerState#apply}
    */
   public void committed(Bytes verdicts) {
-    drafts.committed(verdicts);
+    drafts.committed(verdicts, fault -> faults.report("", fault));
   }
 
   /** Returns the answers, orders and other work that have accumulated since the last call. */
   public Output takeOutput() {
     return new Output(
         replies.takeAnswers(), workers.takeOrders(), replies.takeReads(), post.take());
+  }
+
+  /** Returns the rules that have thrown since the last call, for the log. */
+  public List<TaskFaultException> takeFaults() {
+    return faults.take();
   }
 
   /**
@@ -314,6 +359,16 @@ public final class Desk {
   /** Processes a call from an application. */
   public void receive(PeerId caller, Call call, Moment time) {
     clock.advance(time);
+    try {
+      if (LedgerCalls.bytesOf(call) == 0 || !drafts.isCongested()) {
+        receive(caller, call);
+      }
+    } catch (RuntimeException e) {
+      replies.refuse(caller, call, Reason.INVALID, faults.report("", e));
+    }
+  }
+
+  private void receive(PeerId caller, Call call) {
     if (call instanceof Call.GetCounts it) {
       replies.answer(caller, kinds.answer(it, clock.stamp()));
     } else if (call instanceof Call.GetActivity it) {
@@ -342,6 +397,13 @@ public final class Desk {
 
   boolean hasWorkerFor(Requirement requirement) {
     return !Candidate.among(workers.present(), requirement).isEmpty();
+  }
+
+  /** Returns whether a peer offers to run such tasks, or a program has recently asked for some. */
+  boolean hasAnyWorkerFor(Bytes requirement) {
+    Requirement wanted = Requirement.fromBytes(requirement);
+    return !state.isPaused(wanted.kind())
+        && (hasWorkerFor(wanted) || calls.claims().isWanted(wanted.kind(), now()));
   }
 
   int peers() {
@@ -387,7 +449,9 @@ public final class Desk {
     if (worker.update(report, reputation)) {
       updateWaiting();
     }
-    report.results().forEach(result -> results.receive(worker, result));
+    if (!drafts.isCongested()) {
+      report.results().forEach(result -> results.receive(worker, result));
+    }
     report.running().forEach(running -> awards.onRunning(worker, running, now()));
     report.returned().forEach(it -> awards.giveBack(it.id(), it.token(), false, it.why()));
   }
@@ -400,21 +464,37 @@ public final class Desk {
    * @param then the action to run when the entry is committed, even if the task had already ended
    *     in another way
    */
-  void end(TaskRecord task, long token, End end, AfterCommit then) {
+  void end(TaskRow task, long token, End end, AfterCommit then) {
     end(task, token, end, false, then);
   }
 
   /** Ends a task that may get entries in its history at the same time. */
-  void end(TaskRecord task, long token, End end, boolean hasNewSteps, AfterCommit then) {
-    Draft draft = draft();
+  void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
+    TaskRecord task = row.record();
+    boolean hasSteps = hasNewSteps || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
+    Draft draft = drafts.latestWithParent(row, end.output().length());
     draft.entry.end(task.id(), token, end);
     draft.then(
         verdict -> {
           then.run(verdict);
           if (verdict == Verdict.DONE) {
             awards.ended(task);
-            calls.ended(task.ended(end), hasNewSteps || !task.steps().finished().isEmpty());
+            calls.ended(task, end, hasSteps);
             queue.ended(task);
+          }
+        });
+  }
+
+  /** Lets a task fail without looking at it, because a rule has thrown at that. */
+  void fail(String id, long token, String error, AfterCommit then) {
+    End end = new End(Status.FAILED, Bytes.utf8(error), 0, wall());
+    Draft draft = drafts.latest(state.bounds().lotBytes());
+    draft.entry.end(id, token, end);
+    draft.then(
+        verdict -> {
+          then.run(verdict);
+          if (verdict == Verdict.DONE) {
+            state.findBrief(id).ifPresent(it -> calls.ended(it.record(), end, true));
           }
         });
   }

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.state.KindTable;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -9,6 +10,10 @@ import java.util.Map;
  * The disk space for the open tasks of a ledger. A kind may take {@value #PERCENT}% of the space
  * that the other kinds leave. So one flood never shuts out another kind, and a kind on its own can
  * use nearly all space (the dynamic thresholds of Choudhury and Hahne).
+ *
+ * <p>Open tasks need more space before they can end. Children and signals may use a reserve of half
+ * the space, and steps are always stored. What a kind takes beyond its share in these ways does not
+ * count against the other kinds.
  */
 final class DiskShares {
   private static final int PERCENT = 90;
@@ -23,6 +28,12 @@ final class DiskShares {
   private long allUncommitted;
   private long capacity;
 
+  /** What the kinds took beyond their shares when all kinds took {@link #excessAt} bytes. */
+  private final Map<String, Long> excess = new HashMap<>();
+
+  private long allExcess;
+  private long excessAt = -1;
+
   DiskShares(KindTable kinds, DeskSettings settings, int ledgers) {
     this.kinds = kinds;
     this.settings = settings;
@@ -36,6 +47,12 @@ final class DiskShares {
         settings.maxOpenBytes() == DeskSettings.BY_DISK
             ? (freeBytes / ledgers + kinds.total(Counter.OPEN_BYTES)) / 2
             : settings.maxOpenBytes() / ledgers;
+    excessAt = -1;
+  }
+
+  /** Returns the space with the whole reserve. */
+  long withReserve() {
+    return (long) (capacity * 1.5);
   }
 
   void addUncommitted(String kind, long bytes) {
@@ -47,24 +64,61 @@ final class DiskShares {
     return kinds.get(kind, Counter.OPEN_BYTES) + uncommitted.getOrDefault(kind, 0L);
   }
 
-  /**
-   * Returns how many bytes a kind may take.
-   *
-   * @param depth the number of open tasks that cannot end before the new bytes are stored, such as
-   *     the ancestors of a child task. The space grows with each; otherwise a full ledger could
-   *     deadlock
-   */
-  double share(String kind, int depth) {
-    long others = kinds.total(Counter.OPEN_BYTES) + allUncommitted - used(kind);
-    return Math.max(0, capacity * (1.0 + depth) - others) * PERCENT / 100;
+  private long usedByOthers(String kind) {
+    return kinds.total(Counter.OPEN_BYTES) + allUncommitted - used(kind);
   }
 
+  /**
+   * Returns whether a kind has room for more bytes.
+   *
+   * @param depth the number of open tasks that cannot end before the bytes are stored, such as the
+   *     ancestors of a child task. Each opens a further part of the reserve; otherwise the children
+   *     of one generation could leave none for the next
+   */
   boolean hasRoom(String kind, long bytes, int depth) {
-    return (double) (used(kind) + bytes) <= share(kind, depth);
+    double space = capacity * (1 + 0.5 * depth / (depth + 1));
+    double wanted = (double) (used(kind) + bytes);
+    return wanted <= share(space, usedByOthers(kind))
+        || wanted <= share(space, countedOfOthers(kind));
+  }
+
+  private static double share(double space, long others) {
+    return Math.max(0, space - others) * PERCENT / 100;
+  }
+
+  /** Returns what the other kinds take within their shares. */
+  private long countedOfOthers(String kind) {
+    if (excessAt != kinds.total(Counter.OPEN_BYTES)) {
+      findExcess();
+    }
+    return usedByOthers(kind) - (allExcess - excess.getOrDefault(kind, 0L));
+  }
+
+  /**
+   * Gives each kind its share of what the larger ones leave, and notes what it takes beyond that.
+   */
+  private void findExcess() {
+    excessAt = kinds.total(Counter.OPEN_BYTES);
+    excess.clear();
+    allExcess = 0;
+    if (excessAt <= share(capacity, 0)) {
+      return;
+    }
+    Comparator<String> bySize = Comparator.comparingLong(it -> kinds.get(it, Counter.OPEN_BYTES));
+    long counted = 0;
+    for (String kind : kinds.names().stream().sorted(bySize.reversed()).toList()) {
+      long bytes = kinds.get(kind, Counter.OPEN_BYTES);
+      long within = Math.min(bytes, (long) share(capacity, counted));
+      counted += within;
+      if (within < bytes) {
+        excess.put(kind, bytes - within);
+        allExcess += bytes - within;
+      }
+    }
   }
 
   /** Returns how much of its share a kind takes, from 0 to 1. */
   double usedShare(String kind) {
-    return Math.min(1, (double) used(kind) / Math.max(1, share(kind, 0)));
+    return Math.min(1, (double) used(kind) / Math.max(1, share(capacity, countedOfOthers(kind))));
   }
 }

@@ -1,23 +1,31 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The log entries of a leader that are not committed yet. Changes are added to the latest entry
- * (the draft) until that entry is full or is proposed to the log.
+ * (the draft) until that entry is full or is proposed to the log. An entry is full at a size in its
+ * binary form, or when its changes add up to one lot of work. Only its last change may pass that
+ * size, and only its first may be more than a lot.
  */
 final class Drafts {
-  /** The approximate size at which an entry is full. */
-  private static final int MAX_ENTRY_BYTES = 256 * 1024;
+  /** With so many bytes waiting for the log, calls and results are dropped; senders repeat them. */
+  private static final int MAX_WAITING_BYTES = 48 << 20;
 
   /**
    * The shortest time between two proposals while an entry is uncommitted, so that entries batch
@@ -41,6 +49,11 @@ final class Drafts {
     final LedgerEntry entry;
     private final List<AfterCommit> actions = new ArrayList<>();
 
+    /** The large tasks that the work includes already. */
+    private final Set<String> weighed = new HashSet<>(0);
+
+    private long work;
+
     Draft(int expectedBytes) {
       entry = new LedgerEntry(expectedBytes);
     }
@@ -60,14 +73,69 @@ final class Drafts {
   /** The size to reserve for the next entry: a little more than the size of the previous entry. */
   private int usualBytes = 1024;
 
-  /** Returns the entry for the next change. */
-  Draft latest() {
+  private final LedgerState state;
+  private final LedgerBounds bounds;
+
+  Drafts(LedgerState state) {
+    this.state = state;
+    this.bounds = state.bounds();
+  }
+
+  /** Returns the entry for a change with so much work, see {@link LedgerBounds#lotBytes}. */
+  Draft latest(long work) {
     Draft last = waiting.peekLast();
-    if (last == null || last.entry.bytes() >= MAX_ENTRY_BYTES) {
-      last = new Draft(usualBytes);
-      waiting.add(last);
+    if (last == null || isFull(last, work)) {
+      last = next();
     }
+    last.work += work;
     return last;
+  }
+
+  private boolean isFull(Draft draft, long more) {
+    return !draft.entry.isEmpty()
+        && (draft.entry.bytes() >= bounds.entryBytes() || draft.work + more > bounds.lotBytes());
+  }
+
+  /** Begins an entry, for a change that may fill one by itself. */
+  Draft next() {
+    waiting.add(new Draft(usualBytes));
+    return waiting.getLast();
+  }
+
+  /** Returns the entry for a change that reads and writes a task. */
+  Draft latest(TaskRow task, long more) {
+    return latest(task.id(), task.bytes(), LedgerBounds.TOUCH_BYTES + more);
+  }
+
+  /** Returns the entry for a change that the task's parent learns of, too. */
+  Draft latestWithParent(TaskRow task, long more) {
+    Optional<TaskRow> parent = state.parentOf(task).flatMap(state::findBrief);
+    return parent.isEmpty()
+        ? latest(task, more)
+        : latest(parent.get().id(), parent.get().bytes(), task.weight() + more);
+  }
+
+  /** Counts the size of a task once in an entry, however many changes concern that task. */
+  private Draft latest(String id, int bytes, long more) {
+    if (bytes < LedgerBounds.TOUCH_BYTES) {
+      return latest(bytes + more);
+    }
+    Draft last = waiting.peekLast();
+    if (last != null
+        && last.weighed.contains(id)
+        && !isFull(last, more - Math.max(0, bytes - bounds.lotBytes() / 2))) {
+      last.work += more;
+      return last;
+    }
+    Draft draft = latest(bytes + more);
+    draft.weighed.add(id);
+    return draft;
+  }
+
+  /** Returns whether the log is so far behind that the leader should take no more large changes. */
+  boolean isCongested() {
+    return (long) waiting.size() * 2 * bounds.entryBytes() >= MAX_WAITING_BYTES
+        && waiting.stream().mapToLong(it -> it.entry.bytes()).sum() >= MAX_WAITING_BYTES;
   }
 
   /**
@@ -107,10 +175,14 @@ final class Drafts {
   }
 
   /** Runs the follow-up actions of the oldest proposed entry, which is now committed. */
-  void committed(Bytes verdicts) {
+  void committed(Bytes verdicts, Consumer<RuntimeException> onFault) {
     List<AfterCommit> actions = proposed.remove().actions;
     for (int i = 0; i < actions.size(); i++) {
-      actions.get(i).run(LedgerEntry.verdict(verdicts, i));
+      try {
+        actions.get(i).run(LedgerEntry.verdict(verdicts, i));
+      } catch (RuntimeException e) {
+        onFault.accept(e);
+      }
     }
   }
 }

@@ -4,27 +4,22 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.state.Failures;
 import dev.mesh.protocols.tasks.state.KindTable;
 import dev.mesh.protocols.tasks.state.LedgerState;
 
 /**
  * Decides how long ended tasks are kept. Failed tasks have a retention and a space of their own.
- * The ids of other tasks stay known for twice their retention, up to about {@value
- * #MAX_DROPPED_IDS} ids beyond the kept tasks.
+ * The ids of other tasks stay known for twice their retention, up to about {@link
+ * LedgerBounds#droppedIds} ids beyond the kept tasks, because each takes heap at every replica.
  */
 final class Forgetting {
-  /** The most dropped tasks whose ids the ledger remembers. Each takes heap at every replica. */
-  static final int MAX_DROPPED_IDS = 500_000;
-
   /**
    * The tasks of one retention period are spread over at least this many pages. A page is dropped
    * as a whole, so a task may be kept up to 10% longer than the retention period.
    */
   private static final int PAGES_PER_RETENTION = 10;
-
-  /** The most failed tasks that one entry drops. */
-  private static final int LOT = 500;
 
   private final Desk desk;
   private final LedgerState state;
@@ -55,14 +50,26 @@ final class Forgetting {
       draft.entry.endPage(ended.number());
       draft.then(verdict -> {});
     }
-    int kept =
+    int wanted =
         Math.max(ended.firstPageAfter(desk.now() - retention), ended.firstPageWithin(maxBytes));
+    EndedTasks.Bounds now = ended.bounds();
+    int lot = state.bounds().lot();
+    int kept = Math.min(wanted, now.firstKept() + lot);
     int recent = Math.min(kept, ended.firstPageAfter(desk.now() - 2 * retention));
-    int known = Math.max(recent, ended.pageBefore(kept, MAX_DROPPED_IDS));
-    if (kept > ended.bounds().firstKept() || known > ended.bounds().firstKnown()) {
-      Draft draft = desk.draft();
+    int known =
+        Math.min(
+            Math.max(recent, ended.pageBefore(kept, state.bounds().droppedIds())),
+            now.firstKnown() + lot);
+    if (kept > now.firstKept() || known > now.firstKnown()) {
+      int pages = Math.max(kept - now.firstKept(), known - now.firstKnown());
+      Draft draft = desk.drafts().latest((long) pages * LedgerBounds.TOUCH_BYTES);
       draft.entry.forget(kept, known);
-      draft.then(verdict -> {});
+      draft.then(
+          verdict -> {
+            if (pages == lot) {
+              forgetPages();
+            }
+          });
     }
   }
 
@@ -70,7 +77,7 @@ final class Forgetting {
   private void dropRows() {
     if (!isDropping && (dropFailed() || state.needsSweep(desk.now()))) {
       isDropping = true;
-      Draft draft = desk.draft();
+      Draft draft = desk.drafts().latest(state.bounds().lotBytes());
       draft.entry.sweep();
       draft.then(
           verdict -> {
@@ -85,12 +92,14 @@ final class Forgetting {
     KindTable all = state.kinds();
     long excess = all.total(Counter.FAILED_BYTES) - maxBytes;
     boolean hasDropped = false;
+    long work = state.bounds().lotBytes();
     for (Failures.Failure it :
-        state.failures().oldest((int) Math.min(LOT, all.total(Counter.FAILED)))) {
-      if (excess > 0 || it.at() <= desk.now() - settings.failedRetentionMillis()) {
+        state.failures().oldest((int) Math.min(state.bounds().lot(), all.total(Counter.FAILED)))) {
+      if (work > 0 && (excess > 0 || it.at() <= desk.now() - settings.failedRetentionMillis())) {
+        work -= LedgerBounds.TOUCH_BYTES + it.bytes();
         excess -= it.bytes();
         hasDropped = true;
-        Draft draft = desk.draft();
+        Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + it.bytes());
         draft.entry.dropFailed(it.id(), it.order());
         draft.then(verdict -> {});
       }

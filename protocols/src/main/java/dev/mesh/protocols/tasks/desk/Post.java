@@ -3,16 +3,18 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Mail;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Carries the ledger's {@link Mail} to the other ledgers, one batch at a time for each. */
 final class Post {
-  private static final int MAX_BATCH_BYTES = 250 * 1024;
 
   /**
    * The way to another ledger.
@@ -23,11 +25,15 @@ final class Post {
 
   private final Desk desk;
   private final Mail mail;
+  private final LedgerBounds bounds;
+  private final Chores chores;
   private final Map<Integer, Route> routes = new HashMap<>();
 
-  Post(Desk desk, Mail mail) {
+  Post(Desk desk, LedgerState state, Chores chores) {
     this.desk = desk;
-    this.mail = mail;
+    this.mail = state.mail();
+    this.bounds = state.bounds();
+    this.chores = chores;
   }
 
   boolean isIdle() {
@@ -40,7 +46,7 @@ final class Post {
     for (int ledger : mail.addressees()) {
       Route route = routes.getOrDefault(ledger, new Route(0, 0));
       if (route.sendAt() <= desk.now()) {
-        Letter.Batch next = mail.unconfirmed(ledger, route.confirmed(), MAX_BATCH_BYTES);
+        Letter.Batch next = mail.unconfirmed(ledger, route.confirmed(), bounds.entryBytes());
         if (!next.letters().isEmpty()) {
           batches.put(ledger, next);
           routes.put(ledger, new Route(route.confirmed(), desk.now() + Desk.MAIL_TIMEOUT_MILLIS));
@@ -61,10 +67,18 @@ final class Post {
 
   /** Writes the letters of another ledger to the log, and then answers. */
   void receive(Call.Deliver call, Consumer<Answer> reply) {
-    Draft draft = desk.draft();
+    List<Letter> letters = call.letters().letters();
+    Draft draft = desk.drafts().latest((long) letters.size() * LedgerBounds.TOUCH_BYTES);
     draft.entry.deliver(call.letters());
-    int from = call.letters().from();
     draft.then(
-        verdict -> reply.accept(new Answer.Delivered(call.number(), mail.lastReceived(from))));
+        verdict -> {
+          reply.accept(
+              new Answer.Delivered(call.number(), mail.lastReceived(call.letters().from())));
+          for (Letter letter : letters) {
+            if (letter instanceof Letter.Grant it) {
+              chores.granted(it.task());
+            }
+          }
+        });
   }
 }

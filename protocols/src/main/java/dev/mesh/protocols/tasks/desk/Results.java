@@ -4,28 +4,34 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Decides what follows from the result of a handler: new entries in its history, and then the end
@@ -47,16 +53,19 @@ final class Results {
   private final Desk desk;
   private final LedgerState state;
   private final DeskSettings settings;
-  private final DiskShares shares;
+  private final ChildRoom room;
   private final RandomSource random;
   private Map<PeerId, RunCounts> runs = new LinkedHashMap<>();
 
+  /** The latest result of each task that is not committed yet. A copy of it is dropped. */
+  private final Map<String, Result> uncommitted = new HashMap<>();
+
   Results(
-      Desk desk, LedgerState state, DeskSettings settings, DiskShares shares, RandomSource random) {
+      Desk desk, LedgerState state, DeskSettings settings, ChildRoom room, RandomSource random) {
     this.desk = desk;
     this.state = state;
     this.settings = settings;
-    this.shares = shares;
+    this.room = room;
     this.random = random;
   }
 
@@ -68,7 +77,14 @@ final class Results {
   }
 
   void receive(WorkerAccount worker, Result result) {
-    write(result, verdict -> answer(worker, result, verdict));
+    if (!result.equals(uncommitted.put(result.id(), result))) {
+      write(
+          result,
+          verdict -> {
+            uncommitted.remove(result.id(), result);
+            answer(worker, result, verdict);
+          });
+    }
   }
 
   private void answer(WorkerAccount worker, Result result, Verdict verdict) {
@@ -76,7 +92,7 @@ final class Results {
     if (outcome != Outcome.STEP) {
       worker.confirm(result.id(), result.token());
     } else if (verdict == Verdict.DONE) {
-      worker.stored(result.id(), result.token(), result.lastEntry());
+      worker.stored(StepId.of(result));
     } else {
       worker.revoke(result.id(), result.token());
     }
@@ -92,8 +108,16 @@ final class Results {
    * @param then gets {@link Verdict#DONE} if all of the result counts, when that is committed
    */
   void write(Result result, AfterCommit then) {
-    TaskRow task =
-        state.find(result.id()).filter(it -> it.record().accepts(result.token())).orElse(null);
+    desk.faults()
+        .guard(
+            result.id(),
+            result.token(),
+            () -> decide(result.failedIfTooLarge(), then),
+            any -> then.run(Verdict.STALE));
+  }
+
+  private void decide(Result result, AfterCommit then) {
+    TaskRow task = accepting(result).orElse(null);
     boolean usesSteps =
         result.outcome() == Outcome.SUSPENDED
             || result.outcome() == Outcome.CONTINUED
@@ -101,7 +125,7 @@ final class Results {
     if (task == null && !usesSteps) {
       then.run(Verdict.STALE);
     } else if (task == null) {
-      record(result, List.of(), then); // a clean-up may depend on this late report
+      recordLate(result, then);
     } else if (result.commands().isEmpty()) {
       conclude(task, result, then);
     } else {
@@ -109,23 +133,48 @@ final class Results {
     }
   }
 
+  private Optional<TaskRow> accepting(Result result) {
+    Predicate<TaskRow> accepts = it -> it.record().accepts(result.token());
+    return state.findBrief(result.id()).filter(accepts).flatMap(any -> state.find(result.id()));
+  }
+
+  /** Writes the report of a run that is over, because a clean-up may depend on it. */
+  private void recordLate(Result result, AfterCommit then) {
+    long work =
+        state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
+    long ofCleanup = state.findBrief(result.id() + ":cleanup").map(TaskRow::bytes).orElse(0);
+    Draft draft = desk.drafts().latest(work + ofCleanup);
+    draft.entry.record(result.id(), result.token(), List.of());
+    draft.then(any -> then.run(Verdict.STALE));
+  }
+
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
     Steps steps = task.record().steps();
     List<StepCommand> commands =
         result.commands().stream().filter(it -> !steps.has(it.entry()) || isState(it)).toList();
-    int withRoom = countWithDiskRoom(task, commands);
     if (result.outcome() != Outcome.SUCCESS && !fit(steps, commands)) {
       String error =
           "the history is full at '%s': a task can have %d steps with %d bytes; store large results elsewhere, or continue the task as new"
-              .formatted(commands.get(0).name(), Steps.MAX, Steps.MAX_BYTES);
-      end(task.record(), result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
-    } else if (withRoom < commands.size()) {
-      record(result, commands.subList(0, withRoom), verdict -> {});
-      suspend(result, Wait.forTime(ROOM, ROOM_PAUSE_MILLIS), any -> then.run(Verdict.STALE));
+              .formatted(
+                  commands.get(0).name(),
+                  state.bounds().historyEntries(),
+                  state.bounds().historyBytes());
+      end(task, result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
+      return;
+    }
+    int withRoom = room.reserve(task, commands);
+    if (withRoom < commands.size()) {
+      List<StepCommand> stepsFirst = StepCommand.withStepsBefore(withRoom, commands);
+      record(
+          task,
+          result,
+          stepsFirst.subList(0, stepsFirst.indexOf(commands.get(withRoom))),
+          verdict -> {});
+      suspend(task, result, Wait.forTime(ROOM, ROOM_PAUSE_MILLIS), any -> then.run(Verdict.STALE));
     } else if (result.outcome() == Outcome.STEP) {
-      record(result, commands, then);
+      record(task, result, commands, then);
     } else {
-      record(result, commands, verdict -> {});
+      record(task, result, commands, verdict -> {});
       conclude(task, result, then);
     }
   }
@@ -134,69 +183,86 @@ final class Results {
     return command.name().equals(StepNames.STATE);
   }
 
-  private static boolean fit(Steps steps, List<StepCommand> commands) {
-    int bytes = commands.stream().mapToInt(StepCommand::entryBytes).sum();
-    return commands.isEmpty() || steps.hasRoom(Author.HANDLER, commands.size(), bytes);
+  /** A published state takes the place of the previous one. */
+  private boolean fit(Steps steps, List<StepCommand> commands) {
+    Optional<Step> replaced =
+        steps.find(StepNames.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
+    int entries = commands.size() - (replaced.isPresent() ? 1 : 0);
+    int bytes =
+        commands.stream().mapToInt(StepCommand::entryBytes).sum()
+            - replaced.map(Step::bytes).orElse(0);
+    return commands.isEmpty() || steps.hasRoom(Author.HANDLER, entries, bytes, state.bounds());
   }
 
-  /** Counts the commands before the first child whose kind has no room on the disk. */
-  private int countWithDiskRoom(TaskRow parent, List<StepCommand> commands) {
-    // Each open ancestor earns some more room, because it cannot end without its children.
-    int ancestors = 1 + (int) parent.id().chars().filter(it -> it == ':').count();
-    int count = 0;
-    for (StepCommand command : commands) {
-      if (command instanceof StepCommand.StartChild child
-          && !shares.hasRoom(child.content().readKind(), child.bytes(), ancestors)) {
-        break;
-      }
-      count++;
+  /** Writes commands in as many changes as their size and their work need. */
+  private void record(TaskRow task, Result result, List<StepCommand> commands, AfterCommit then) {
+    LedgerBounds bounds = state.bounds();
+    List<List<StepCommand>> parts = new ArrayList<>(1);
+    for (List<StepCommand> some :
+        StepCommand.split(commands, StepCommand::encodedBytes, bounds.entryBytes())) {
+      parts.addAll(StepCommand.split(some, Results::workOf, bounds.lotBytes()));
     }
-    return count;
+    for (int i = 0; i < parts.size(); i++) {
+      List<StepCommand> part = parts.get(i);
+      boolean isLast = i == parts.size() - 1;
+      Draft draft = desk.drafts().latest(task, part.stream().mapToLong(Results::workOf).sum());
+      draft.entry.record(result.id(), result.token(), part);
+      draft.then(
+          verdict -> {
+            room.committed(result.id(), part);
+            if (isLast) {
+              then.run(verdict);
+            }
+          });
+    }
   }
 
-  private void record(Result result, List<StepCommand> commands, AfterCommit then) {
-    Draft draft = desk.draft();
-    draft.entry.record(result.id(), result.token(), commands);
-    draft.then(then);
+  private static long workOf(StepCommand command) {
+    return command instanceof StepCommand.StartChild it
+        ? Submissions.workOf(it.content()) + it.notification().map(Submissions::workOf).orElse(0L)
+        : command.encodedBytes();
   }
 
   private void conclude(TaskRow task, Result result, AfterCommit then) {
     Outcome outcome = result.outcome();
     int failures = task.record().tries().failures();
     if (outcome == Outcome.SUCCESS) {
-      end(task.record(), result, Status.COMPLETED, result.output(), then);
+      end(task, result, Status.COMPLETED, result.output(), then);
     } else if (outcome == Outcome.STEP) {
-      record(result, List.of(), then);
+      record(task, result, List.of(), then);
     } else if (outcome == Outcome.SUSPENDED) {
-      suspend(result, Wait.fromBytes(result.output()), then);
+      suspend(task, result, Wait.fromBytes(result.output()), then);
     } else if (outcome == Outcome.FAILURE && failures < task.spec().retries()) {
       long notBefore = desk.now() + backoff(task.spec(), failures + 1);
-      Draft draft = desk.draft();
+      Draft draft = desk.drafts().latest(task, 0);
       draft.entry.retry(result.id(), result.token(), result.output().asUtf8(), notBefore);
       draft.then(then);
     } else if (outcome == Outcome.CONTINUED) {
-      Draft draft = desk.draft();
-      draft.entry.continueAsNew(
-          result.id(), result.token(), Continuation.fromBytes(result.output()));
+      Continuation next = Continuation.fromBytes(result.output());
+      if (result.output().length() > state.bounds().entryBytes()) {
+        desk.drafts().next();
+      }
+      Draft draft = desk.drafts().latest(task, result.output().length());
+      draft.entry.continueAsNew(result.id(), result.token(), next);
       draft.then(then);
     } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task)) {
-      Draft draft = desk.draft();
+      Draft draft = desk.drafts().latest(task, 0);
       draft.entry.passOn(result.id(), result.token(), result.output().asUtf8());
       draft.then(then);
     } else {
-      end(task.record(), result, Status.FAILED, result.output(), then);
+      end(task, result, Status.FAILED, result.output(), then);
     }
   }
 
-  private void end(TaskRecord task, Result result, Status how, Bytes output, AfterCommit then) {
+  private void end(TaskRow task, Result result, Status how, Bytes output, AfterCommit then) {
     boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
     End end = new End(how, output, result.startedAt(), desk.wall(), isPermanent);
     desk.end(task, result.token(), end, !result.commands().isEmpty(), then);
   }
 
-  private void suspend(Result result, Wait wait, AfterCommit then) {
+  private void suspend(TaskRow task, Result result, Wait wait, AfterCommit then) {
     long until = desk.now() + Math.min(wait.millis(), Long.MAX_VALUE - desk.now());
-    Draft draft = desk.draft();
+    Draft draft = desk.drafts().latest(task, 0);
     draft.entry.suspend(result.id(), result.token(), wait, until);
     draft.then(then);
   }

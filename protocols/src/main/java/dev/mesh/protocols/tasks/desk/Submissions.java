@@ -7,9 +7,10 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -22,9 +23,6 @@ import java.util.Optional;
 
 /** Accepts new tasks into the ledger, or refuses them. */
 final class Submissions {
-  /** The most lines of waiting tasks. Each takes heap at the leader, and time in each turn. */
-  static final int MAX_LINES = 100_000;
-
   private final Desk desk;
   private final LedgerState state;
   private final Desk.Parts parts;
@@ -76,11 +74,10 @@ final class Submissions {
     } else if (!shares.hasRoom(kind, bytes, 0)
         && !shares.hasRoom(kind, bytes, openAncestors(call.id()))) {
       return Optional.of(new Answer.Refused(call.number(), Reason.FULL, whyFull(kind)));
-    } else if (parts.queues().lines() >= MAX_LINES
-        && !parts.queues().of(Line.Purpose.WORKER).hasLineFor(spec.requirement())) {
+    } else if (!parts.queues().hasLineFor(spec.requirement())) {
       String message =
           "tasks wait with %d combinations of kind, capabilities and priority; use fewer, or submit again when some tasks have ended"
-              .formatted(MAX_LINES);
+              .formatted(state.bounds().lines());
       return Optional.of(new Answer.Refused(call.number(), Reason.FULL, message));
     }
     return Optional.empty();
@@ -116,7 +113,7 @@ final class Submissions {
     Optional<WorkerAccount> winner = parts.queue().choose(call.id(), spec);
     winner.ifPresent(WorkerAccount::pledge);
     parts.shares().addUncommitted(kind, bytes);
-    Draft draft = desk.draft();
+    Draft draft = desk.drafts().latest(workOf(call.content()));
     draft.entry.submit(call.id(), call.content(), winner.map(WorkerAccount::id), isNew);
     draft.then(
         verdict -> {
@@ -124,10 +121,18 @@ final class Submissions {
           parts.shares().addUncommitted(kind, -bytes);
           winner.ifPresent(WorkerAccount::release);
           if (verdict == Verdict.DONE && winner.isPresent()) {
-            state.heldTask(call.id()).ifPresent(it -> winner.get().award(it.record()));
+            state
+                .heldTask(call.id())
+                .ifPresent(it -> winner.get().award(state.awardOf(it.record())));
           }
           submitted(caller, call, spec, verdict);
         });
+  }
+
+  /** Returns the work of adding a task, which looks up its predecessors and writes to each. */
+  static long workOf(TaskContent task) {
+    int predecessors = task.hasPredecessors() ? task.readSpec().after().tasks().size() : 0;
+    return (1L + predecessors) * LedgerBounds.TOUCH_BYTES + task.length();
   }
 
   private void submitted(PeerId caller, Call.Submit call, TaskSpec spec, Verdict verdict) {

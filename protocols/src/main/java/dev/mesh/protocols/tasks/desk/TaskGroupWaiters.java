@@ -39,8 +39,9 @@ final class TaskGroupWaiters {
    */
   void add(String group, PeerId caller, long call, long until) {
     List<Waiter> all = waiting.computeIfAbsent(group, any -> new ArrayList<>(1));
-    all.removeIf(known -> known.caller().equals(caller) && known.call() == call); // a repeated call
-    all.add(new Waiter(caller, call, until));
+    if (all.stream().noneMatch(known -> known.caller().equals(caller) && known.call() == call)) {
+      all.add(new Waiter(caller, call, until)); // a repeated call keeps its time
+    }
   }
 
   /** Answers the calls for the task's group if this was the last open task. */

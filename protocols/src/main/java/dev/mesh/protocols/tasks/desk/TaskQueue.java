@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LineHeads;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
@@ -152,7 +153,7 @@ final class TaskQueue {
         winner.id(),
         awarded -> {
           winner.release();
-          awarded.ifPresent(winner::award);
+          awarded.map(state::awardOf).ifPresent(winner::award);
           then.run();
         });
   }
@@ -166,7 +167,7 @@ final class TaskQueue {
   void award(Position task, WorkerId winner, Consumer<Optional<TaskRecord>> then) {
     lines.withhold(task.id());
     awardingBytes += task.bytes();
-    Draft draft = desk.draft();
+    Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + task.bytes());
     draft.entry.award(task.id(), winner);
     draft.then(
         verdict -> {
@@ -191,14 +192,15 @@ final class TaskQueue {
       return Optional.empty();
     } else if (wanted.task().isPresent()) {
       return waitingTask(wanted.task().get())
-          .filter(it -> !state.isPaused(it.kind()) && state.hasPermitFor(it, desk.now()))
+          .filter(it -> !state.isPaused(it.kind()))
+          .filter(it -> it.permit().isShelved() || state.hasPermitFor(it, desk.now()))
           .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
           .flatMap(TaskRow::turn)
           .filter(it -> it.position().due() <= it.line().time(desk.stamp()))
           .map(Place::position);
     }
     return due(it -> wanted.accepts(it) && !it.avoided().contains(name), 1).stream()
-        .min(LineHeads.BY_RANK)
+        .min(Place.BY_RANK)
         .map(Place::position);
   }
 

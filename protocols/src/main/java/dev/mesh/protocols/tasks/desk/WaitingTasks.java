@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 /**
  * Matches the tasks that wait for a worker with the workers: the auction. Each {@link Requirement}
  * has lines of its own, so a task that no worker can run does not block others. The order of the
- * tasks is {@link LineHeads#BY_RANK}.
+ * tasks is {@link Place#BY_RANK}.
  */
 final class WaitingTasks {
   private static final PlacementRule AUCTION = new Auction(AuctionWeights.DEFAULT);

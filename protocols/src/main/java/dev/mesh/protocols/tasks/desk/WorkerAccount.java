@@ -9,7 +9,6 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,17 +86,17 @@ final class WorkerAccount implements Bidder {
     pledged--;
   }
 
-  void award(TaskRecord task) {
+  void award(AwardedTask task) {
     awardsSent++;
-    awards.add(AwardedTask.of(task));
+    awards.add(task);
   }
 
   void confirm(String task, long token) {
     confirmed.add(new AwardId(task, token));
   }
 
-  void stored(String task, long token, String step) {
-    stored.add(new StepId(new AwardId(task, token), step));
+  void stored(StepId report) {
+    stored.add(report);
   }
 
   void revoke(String task, long token) {

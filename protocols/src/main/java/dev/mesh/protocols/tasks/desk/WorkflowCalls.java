@@ -7,7 +7,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -17,9 +17,6 @@ import java.util.Optional;
 
 /** Handles the calls that read or extend the history of a task. */
 final class WorkflowCalls {
-  /** The size of a page of a history. The largest entry fits. */
-  private static final int PAGE_BYTES = Steps.MAX_VALUE_BYTES + 1024;
-
   private final Desk desk;
   private final LedgerState state;
   private final Desk.Parts parts;
@@ -35,15 +32,34 @@ final class WorkflowCalls {
   }
 
   void signal(PeerId caller, Call.Signal call) {
-    Optional<String> kind = state.findBrief(call.id()).map(TaskRow::kind);
-    if (kind.isPresent() && !parts.shares().hasRoom(kind.get(), call.value().length(), 1)) {
-      replies.refuse(caller, call, Reason.FULL, submissions.whyFull(kind.get()));
+    Optional<TaskRow> task = state.findBrief(call.id());
+    String kind = task.map(TaskRow::kind).orElse("");
+    int bytes = call.value().length();
+    if (task.filter(it -> it.record().isOpen() && !hasRoom(it, call)).isPresent()) {
+      replies.refuse(caller, call, Reason.FULL, submissions.whyFull(kind));
       return;
     }
-    Draft draft = desk.draft();
+    parts.shares().addUncommitted(kind, bytes);
+    Draft draft = task.map(it -> desk.drafts().latest(it, bytes)).orElseGet(desk::draft);
     draft.entry.signal(
         call.id(), Step.signal(call.name(), desk.wall(), call.value()), call.signalId());
-    draft.then(verdict -> signalled(caller, call, verdict));
+    draft.then(
+        verdict -> {
+          parts.shares().addUncommitted(kind, -bytes);
+          signalled(caller, call, verdict);
+        });
+  }
+
+  /**
+   * A signal that its handler waits for is stored like a step, because the task needs it to end.
+   */
+  private boolean hasRoom(TaskRow task, Call.Signal call) {
+    return parts.shares().hasRoom(task.kind(), call.value().length(), 1)
+        || task.record().steps().unfinishedWait().stream()
+            .flatMap(wait -> wait.entries().stream())
+            .anyMatch(
+                it ->
+                    it.startsWith(StepNames.SIGNAL) && StepNames.signalOf(it).equals(call.name()));
   }
 
   private void signalled(PeerId caller, Call.Signal call, Verdict verdict) {
@@ -58,7 +74,11 @@ final class WorkflowCalls {
     } else if (verdict == Verdict.TOO_MANY) {
       String message =
           "task '%s' has no room for the signal '%s': a task can have %d signals with %d bytes; send it again when the handler has continued as new"
-              .formatted(call.id(), call.name(), Steps.MAX / 2, Steps.MAX_BYTES);
+              .formatted(
+                  call.id(),
+                  call.name(),
+                  state.bounds().historyEntries() / 2,
+                  state.bounds().historyBytes());
       replies.refuse(caller, call, Reason.INVALID, message);
     } else {
       replies.find(caller, call, call.id());
@@ -95,8 +115,9 @@ final class WorkflowCalls {
 
   /** Answers with a page of the history, which has all timers that are over. */
   void read(PeerId caller, Call.ReadSteps call) {
-    if (historyOf(call).filter(it -> it.hasDueTimer(desk.now())).isPresent()) {
-      Draft draft = desk.draft();
+    Optional<TaskRow> task = runOf(call).filter(it -> it.record().steps().hasDueTimer(desk.now()));
+    if (task.isPresent()) {
+      Draft draft = desk.drafts().latest(task.get(), 0);
       draft.entry.record(call.id(), call.token(), List.of());
       draft.then(verdict -> answerPage(caller, call));
     } else {
@@ -104,19 +125,24 @@ final class WorkflowCalls {
     }
   }
 
-  private Optional<Steps> historyOf(Call.ReadSteps call) {
-    return state.openTask(call.id()).filter(it -> it.accepts(call.token())).map(TaskRecord::steps);
+  private Optional<TaskRow> runOf(Call.ReadSteps call) {
+    return state.find(call.id()).filter(it -> it.record().accepts(call.token()));
   }
 
   private void answerPage(PeerId caller, Call.ReadSteps call) {
-    historyOf(call)
+    runOf(call)
         .ifPresentOrElse(
-            steps -> {
-              List<Step> page = steps.page(call.from(), PAGE_BYTES);
-              boolean isCut = call.from() + page.size() < steps.finished().size();
-              replies.answer(caller, new Answer.History(call.number(), page, isCut));
-            },
+            task -> replies.answer(caller, pageOf(task.record(), call)),
             () -> refuseRun(caller, call, call.id(), call.token()));
+  }
+
+  /** Returns a page of a history, with at least one entry if there is one. */
+  private Answer.History pageOf(TaskRecord task, Call.ReadSteps call) {
+    List<Step> all = task.steps().finished();
+    List<Step> page = task.steps().page(call.from(), 2 * state.bounds().pageBytes());
+    page = page.isEmpty() && call.from() < all.size() ? List.of(all.get(call.from())) : page;
+    boolean isCut = call.from() + page.size() < all.size();
+    return new Answer.History(call.number(), state.forHandler(task, page), isCut);
   }
 
   private void refuseRun(PeerId caller, Call call, String id, long token) {

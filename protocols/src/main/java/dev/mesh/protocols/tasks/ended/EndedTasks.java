@@ -54,6 +54,7 @@ public final class EndedTasks {
   }
 
   private final BufferedRows rows;
+  private final int pageWeight;
   private final EndedIndex index = new EndedIndex();
   private final NavigableMap<Integer, PageInfo> closed = new TreeMap<>();
   private OpenPage current;
@@ -66,8 +67,9 @@ public final class EndedTasks {
   private long keptBytes;
 
   /** Reads the ids and summaries of all pages. */
-  public EndedTasks(BufferedRows rows, Bounds bounds) {
+  public EndedTasks(BufferedRows rows, Bounds bounds, int pageWeight) {
     this.rows = rows;
+    this.pageWeight = pageWeight;
     firstKept = bounds.firstKept();
     firstKnown = bounds.firstKnown();
     droppedUpTo = bounds.droppedUpTo();
@@ -126,7 +128,7 @@ public final class EndedTasks {
   }
 
   public void endPageIfFull() {
-    if (current.isFull()) {
+    if (current.isFull(pageWeight)) {
       endPage(current.number());
     }
   }

@@ -9,13 +9,12 @@ import java.util.function.BiConsumer;
 
 /** The page of {@link EndedTasks} that still grows. */
 final class OpenPage {
-  private static final int FULL_WEIGHT = 64 * 1024;
 
   /** The size of an id's hash, plus one byte that says whether the task has completed. */
   private static final int HASH_BYTES = 2 * Long.BYTES + Byte.BYTES;
 
   private final int number;
-  private final BinaryWriter records = new BinaryWriter(FULL_WEIGHT + FULL_WEIGHT / 8);
+  private final BinaryWriter records = new BinaryWriter(4096);
   private final BinaryWriter hashes = new BinaryWriter(4096);
   private final PageSummary.Builder summary = new PageSummary.Builder();
   private int weight;
@@ -64,8 +63,8 @@ final class OpenPage {
     return hashes.length() == 0;
   }
 
-  boolean isFull() {
-    return weight >= FULL_WEIGHT || hashes.length() >= FULL_WEIGHT;
+  boolean isFull(int fullWeight) {
+    return weight >= fullWeight || hashes.length() >= fullWeight;
   }
 
   long firstEnd() {

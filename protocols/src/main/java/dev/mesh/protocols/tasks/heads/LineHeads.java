@@ -6,7 +6,6 @@ import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.state.Lines;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -18,19 +17,6 @@ import java.util.function.Predicate;
 
 /** The heads of the ledger's lines with one {@link Line.Purpose}. */
 public final class LineHeads {
-  /** A task waits this much less for each level of its priority. */
-  private static final long MILLIS_PER_PRIORITY = 10_000;
-
-  /**
-   * The order in which due tasks are served: by the time of submission, less {@value
-   * #MILLIS_PER_PRIORITY} ms for each level of priority. So low priorities do not starve.
-   */
-  public static final Comparator<Place> BY_RANK =
-      Comparator.<Place>comparingLong(
-              it -> it.position().since() - it.line().priority() * MILLIS_PER_PRIORITY)
-          .thenComparingLong(it -> it.position().order())
-          .thenComparing(it -> it.position().id());
-
   private final Lines rows;
   private final LedgerClock clock;
   private final Map<Bytes, Map<Line, LineHead>> byRequirement = new HashMap<>();
@@ -168,7 +154,7 @@ public final class LineHeads {
    * @param take withholds the task and returns true, or returns false to skip the rest of its line
    */
   public void serve(Predicate<Bytes> isWanted, Predicate<Place> take) {
-    PriorityQueue<Place> heads = new PriorityQueue<>(BY_RANK);
+    PriorityQueue<Place> heads = new PriorityQueue<>(Place.BY_RANK);
     heads.addAll(due(isWanted));
     while (!heads.isEmpty()) {
       Place first = heads.remove();

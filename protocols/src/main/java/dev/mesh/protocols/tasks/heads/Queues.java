@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.heads;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -11,7 +12,10 @@ import java.util.Map;
 public final class Queues implements Lines.Listener {
   private final Map<Line.Purpose, LineHeads> all = new EnumMap<>(Line.Purpose.class);
 
+  private final int maxLines;
+
   public Queues(LedgerState state, LedgerClock clock) {
+    maxLines = state.bounds().lines();
     for (Line.Purpose purpose : Line.Purpose.values()) {
       all.put(purpose, new LineHeads(state.lines(), clock));
     }
@@ -49,5 +53,10 @@ public final class Queues implements Lines.Listener {
       lines += heads.lines();
     }
     return lines;
+  }
+
+  /** Returns whether one more task may wait. Each line takes heap, and time in each turn. */
+  public boolean hasLineFor(Bytes requirement) {
+    return lines() < maxLines || of(Line.Purpose.WORKER).hasLineFor(requirement);
   }
 }

@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The changes that a {@link LedgerEntry} can contain. Each method returns the outcome of the
@@ -20,6 +21,13 @@ public interface Changes {
    * migrate at different indexes, so such an entry must not change what a migration cannot know.
    */
   void beginUnstamped(long wallMillis);
+
+  /**
+   * Applies a change that was read, which calls one of the methods below.
+   *
+   * @param task the id of the task that the change names; empty text if it names none
+   */
+  Verdict apply(String task, Function<Changes, Verdict> change);
 
   /**
    * Adds a task, and awards (assigns) it at once to the worker {@code winner}, if present.
@@ -118,7 +126,24 @@ public interface Changes {
   /** Gives back the unused permit that another ledger has granted to a task. */
   Verdict yieldPermit(String id);
 
-  /** Applies the letters of another ledger that this ledger has not seen yet. */
+  /**
+   * Works like {@link #yieldPermit} for a task that no worker can run. Until a worker wants the
+   * task, it gets a permit only if no other task needs one. From level 2 on.
+   */
+  Verdict shelve(String id);
+
+  /** Records that the tasks which a group has now must be cancelled. From level 2 on. */
+  Verdict cancelGroup(String name);
+
+  /** Records that the tasks of a group below an order are cancelled. From level 2 on. */
+  Verdict groupCancelled(String name, long order);
+
+  /** Sets the disk space beyond which successors get no large results. From level 2 on. */
+  Verdict boundResults(long bytes);
+
+  /**
+   * Applies letters of another ledger that this ledger has not seen yet; from level 2 on, a lot.
+   */
   Verdict deliver(Letter.Batch letters);
 
   /** Drops the letters that another ledger has confirmed. */

@@ -33,6 +33,9 @@ public record LedgerBounds(
     int pausedKinds,
     int pageWeight,
     int droppedIds) {
+  /** The feature level from which replicas do all work that grows with a fan-out in lots. */
+  public static final int LOTS_LEVEL = 2;
+
   /** Touching a task counts as much work as reading and writing this many of its bytes. */
   public static final int TOUCH_BYTES = 4 * 1024;
 

@@ -48,6 +48,11 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
     return new Line(purpose, requirement, priority, shard, other);
   }
 
+  /** Returns one line for all lines whose tasks have the same workers and the same clock. */
+  public Line market() {
+    return new Line(purpose, requirement, 0, shard, timing == Timing.WALL ? timing : Timing.STEADY);
+  }
+
   /** Returns the present time by the clock of this line. */
   public long time(Stamp now) {
     return timing == Timing.WALL ? now.wall() : now.steady();

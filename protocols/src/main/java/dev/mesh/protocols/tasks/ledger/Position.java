@@ -8,7 +8,7 @@ import dev.mesh.protocols.BinaryWriter;
  *
  * @param due when the task is due, by the clock of its line
  * @param order see {@link TaskRecord#order}
- * @param since when the task was submitted, by the steady clock
+ * @param since when the task was submitted or went to the back of its line, by the steady clock
  * @param bytes the approximate size of the task
  */
 public record Position(long due, long order, String id, long since, int bytes)

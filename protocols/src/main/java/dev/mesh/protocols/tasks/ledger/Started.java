@@ -3,7 +3,10 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 
-/** The values of the entries {@code start:X}: texts whose parts are separated by spaces. */
+/**
+ * The values of the entries {@code start:X}: texts whose parts are separated by spaces. Reading
+ * never fails, because the previews of a history have only the beginning of these values.
+ */
 public final class Started {
   private Started() {}
 
@@ -18,9 +21,17 @@ public final class Started {
       return step.name().startsWith(StepNames.START) && StepNames.isTimer(nameOf(step));
     }
 
+    /** Reads a timer. A preview that lacks a part of its time gives a timer that never ends. */
     public static Timer of(Step start) {
       String[] parts = start.result().asUtf8().split(" ", 2);
-      return new Timer(Long.parseLong(parts[0]), parts[1]);
+      return parts.length < 2
+          ? new Timer(Long.MAX_VALUE, "")
+          : new Timer(Long.parseLong(parts[0]), parts[1]);
+    }
+
+    /** Returns the length of the value without its note. */
+    static int timeBytes(Step start) {
+      return start.result().asUtf8().indexOf(' ') + 1;
     }
 
     public Bytes toBytes() {
@@ -44,7 +55,10 @@ public final class Started {
 
     public static Child of(Bytes value) {
       String[] parts = value.asUtf8().split(" ", 3);
-      return new Child(parts[0], parts[1], parts[2].equals("detached"));
+      return new Child(
+          parts[0],
+          parts.length > 1 ? parts[1] : "",
+          parts.length > 2 && parts[2].equals("detached"));
     }
 
     public Bytes toBytes() {

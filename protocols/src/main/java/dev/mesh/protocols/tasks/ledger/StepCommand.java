@@ -3,8 +3,11 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 
 /**
  * What a handler adds to the history of its task. A command has no effect if the history has its
@@ -65,12 +68,65 @@ public sealed interface StepCommand {
     return entryBytes() + (this instanceof StartChild it ? it.content().length() : 0);
   }
 
+  /** Returns at least the size of the binary form. */
+  default int encodedBytes() {
+    int fields = 32 + name().length();
+    if (this instanceof Store it) {
+      return fields + it.value().length();
+    } else if (this instanceof StartTimer it) {
+      return fields + Bytes.utf8(it.note()).length();
+    } else if (this instanceof RefuseChild it) {
+      return fields + it.check().length() + Bytes.utf8(it.why()).length();
+    }
+    StartChild it = (StartChild) this;
+    return fields
+        + it.check().length()
+        + it.content().length()
+        + it.notification().map(task -> 16 + task.length()).orElse(0);
+  }
+
+  /** Returns at least the size of the binary forms. */
   static int bytes(List<StepCommand> commands) {
     int sum = 0;
     for (StepCommand command : commands) {
-      sum += command.bytes();
+      sum += command.encodedBytes();
     }
     return sum;
+  }
+
+  /** Splits commands into runs of at most {@code max}. A larger command is a run of its own. */
+  static List<List<StepCommand>> split(
+      List<StepCommand> commands, ToLongFunction<StepCommand> size, long max) {
+    List<List<StepCommand>> runs = new ArrayList<>(1);
+    int first = 0;
+    long sum = 0;
+    for (int i = 0; i < commands.size(); i++) {
+      long more = size.applyAsLong(commands.get(i));
+      if (i > first && sum + more > max) {
+        runs.add(commands.subList(first, i));
+        first = i;
+        sum = 0;
+      }
+      sum += more;
+    }
+    runs.add(commands.subList(first, commands.size()));
+    return runs;
+  }
+
+  /**
+   * Moves the outcomes of steps in front of the child at a position, so that they are stored even
+   * if that child has to wait. A step begins only when all earlier commands are stored, so such a
+   * step has begun before the child.
+   */
+  static List<StepCommand> withStepsBefore(int child, List<StepCommand> commands) {
+    List<StepCommand> all = new ArrayList<>(commands);
+    all.subList(child, all.size()).sort(Comparator.comparing(it -> !isOutcomeOfStep(it)));
+    return all;
+  }
+
+  private static boolean isOutcomeOfStep(StepCommand command) {
+    return command instanceof Store
+        && (command.name().indexOf(':') < 0 || command.name().startsWith(StepNames.UNSEEN));
   }
 
   default void writeTo(BinaryWriter out) {

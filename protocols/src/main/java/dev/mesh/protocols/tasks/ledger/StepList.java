@@ -3,7 +3,6 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.AbstractList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.RandomAccess;
+import java.util.stream.IntStream;
 
 /**
  * An immutable list of steps that is quick to extend and to search, also with 50,000 entries. A
@@ -22,10 +22,28 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
   /** A list up to this size is searched from its end, and has no index. */
   private static final int SHORT = 16;
 
-  private static final int AUTHORS = Author.values().length;
+  // The totals begin with the number of entries of each author, and go on with these.
+  private static final int BYTES = Author.values().length;
+  private static final int SHOWN = 2 * BYTES;
+  private static final int HIDDEN_BYTES = SHOWN + 1;
+
+  /**
+   * The timers that are still running.
+   *
+   * @param first no such timer is at an earlier position
+   * @param next no such timer ends before this time
+   */
+  private record Timers(int first, long next) {
+    static final Timers NONE = new Timers(Integer.MAX_VALUE, Long.MAX_VALUE);
+  }
+
+  /** The step that takes the place of the one in the shared array. */
+  private record Replaced(int position, Step step) {
+    static final Replaced NONE = new Replaced(-1, null);
+  }
 
   static final StepList EMPTY =
-      new StepList(new Step[0], 0, Map.of(), new int[2 * AUTHORS], Long.MAX_VALUE);
+      new StepList(new Step[0], 0, Map.of(), new int[HIDDEN_BYTES + 1], Timers.NONE, Replaced.NONE);
 
   private final Step[] items;
   private final int size;
@@ -33,19 +51,23 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
   /** The last position of each name, which may lie beyond this list. */
   private final Map<String, Integer> index;
 
-  /** For each author, the number of entries and their bytes. */
   private final int[] totals;
-
-  /** No timer that is still running ends before this time. */
-  private final long nextTimer;
+  private final Timers timers;
+  private final Replaced replaced;
 
   private StepList(
-      Step[] items, int size, Map<String, Integer> index, int[] totals, long nextTimer) {
+      Step[] items,
+      int size,
+      Map<String, Integer> index,
+      int[] totals,
+      Timers timers,
+      Replaced replaced) {
     this.items = items;
     this.size = size;
     this.index = index;
     this.totals = totals;
-    this.nextTimer = nextTimer;
+    this.timers = timers;
+    this.replaced = replaced;
   }
 
   static StepList of(List<Step> steps) {
@@ -61,7 +83,8 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
 
   @Override
   public Step get(int position) {
-    return items[Objects.checkIndex(position, size)];
+    Step shared = items[Objects.checkIndex(position, size)];
+    return position == replaced.position() ? replaced.step() : shared;
   }
 
   @Override
@@ -97,12 +120,30 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
         positions.put(longer[i].name(), i);
       }
     }
-    int[] sums = Arrays.copyOf(totals, totals.length);
+    int[] sums = totals.clone();
     int author = StepNames.authorOf(step.name()).ordinal();
     sums[author]++;
-    sums[AUTHORS + author] += step.bytes();
-    long due = Started.Timer.isStoredIn(step) ? Started.Timer.of(step).due() : Long.MAX_VALUE;
-    return new StepList(longer, size + 1, positions, sums, Math.min(nextTimer, due));
+    sums[BYTES + author] += step.bytes();
+    sums[SHOWN] += StepNames.isShown(step.name()) ? 1 : 0;
+    sums[HIDDEN_BYTES] += SharedValue.hiddenBytes(step);
+    Timers running =
+        Started.Timer.isStoredIn(step)
+            ? new Timers(
+                Math.min(timers.first(), size),
+                Math.min(timers.next(), Started.Timer.of(step).due()))
+            : timers;
+    return new StepList(longer, size + 1, positions, sums, running, replaced);
+  }
+
+  /** Returns the list with another published state, in the place of the present one. */
+  StepList withState(Step state) {
+    int position = positionOf(StepNames.STATE);
+    if (position < 0) {
+      return plus(state);
+    }
+    int[] sums = totals.clone();
+    sums[BYTES + Author.HANDLER.ordinal()] += state.bytes() - get(position).bytes();
+    return new StepList(items, size, index, sums, timers, new Replaced(position, state));
   }
 
   int count(Author author) {
@@ -110,27 +151,41 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
   }
 
   int bytes(Author author) {
-    return totals[AUTHORS + author.ordinal()];
+    return totals[BYTES + author.ordinal()];
+  }
+
+  /** Returns the number of the entries that users see. */
+  int shown() {
+    return totals[SHOWN];
+  }
+
+  /** Returns the sum of {@link SharedValue#hiddenBytes}. */
+  int hiddenBytes() {
+    return totals[HIDDEN_BYTES];
   }
 
   long nextTimer() {
-    return nextTimer;
+    return timers.next();
   }
 
   /** Returns the starts of the timers that have no entry for their end, the earliest end first. */
   List<Step> runningTimers() {
-    return nextTimer == Long.MAX_VALUE
-        ? List.of()
-        : stream()
-            .filter(it -> Started.Timer.isStoredIn(it) && positionOf(Started.nameOf(it)) < 0)
-            .sorted(Comparator.comparingLong(it -> Started.Timer.of(it).due()))
-            .toList();
+    return IntStream.range(timers.first(), size)
+        .mapToObj(this::get)
+        .filter(it -> Started.Timer.isStoredIn(it) && positionOf(Started.nameOf(it)) < 0)
+        .sorted(Comparator.comparingLong(it -> Started.Timer.of(it).due()))
+        .toList();
   }
 
   /** Returns the same list, whose {@link #nextTimer} is the end of a running timer. */
   StepList withoutEndedTimers() {
     List<Step> running = runningTimers();
-    long next = running.isEmpty() ? Long.MAX_VALUE : Started.Timer.of(running.get(0)).due();
-    return new StepList(items, size, index, totals, next);
+    Timers left =
+        running.isEmpty()
+            ? Timers.NONE
+            : new Timers(
+                running.stream().mapToInt(it -> positionOf(it.name())).min().orElseThrow(),
+                Started.Timer.of(running.get(0)).due());
+    return new StepList(items, size, index, totals, left, replaced);
   }
 }

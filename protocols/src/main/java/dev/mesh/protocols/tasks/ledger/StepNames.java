@@ -22,10 +22,11 @@ import java.util.List;
  *   <tr><td>start:X</td><td>handler</td><td>see {@link Started}</td></tr>
  *   <tr><td>sleep:N, timer:NAME, retry:NAME:N</td><td>ledger</td><td>none; the timer is over</td></tr>
  *   <tr><td>run:N, child:NAME, after:ID</td><td>ledger</td><td>the result of another task</td></tr>
+ *   <tr><td>shared:X</td><td>ledger</td><td>see {@link SharedValue}; a handler gets the entry X</td></tr>
  *   <tr><td>ended:X</td><td>ledger</td><td>why that task has no result; none once it is retried</td></tr>
  *   <tr><td>cancel:</td><td>ledger</td><td>the id of the task that this one cleans up after</td></tr>
  *   <tr><td>cleanup:</td><td>ledger</td><td>the id of the task that cleans up after this one</td></tr>
- *   <tr><td>earlier:ID</td><td>ledger</td><td>none; a child from before the task was continued</td></tr>
+ *   <tr><td>earlier:ID</td><td>ledger</td><td>none; at level 1, a child from before the task was continued</td></tr>
  *   <tr><td>upgraded:</td><td>ledger</td><td>none; the entries before it are of data format 4</td></tr>
  *   <tr><td>signal:NAME, signal:NAME:N</td><td>sender</td><td>the first, and the Nth signal</td></tr>
  *   <tr><td>sent:NAME:ID</td><td>sender</td><td>a checksum of the signal with this id</td></tr>
@@ -47,6 +48,7 @@ public final class StepNames {
   public static final String RUN = "run:";
   public static final String CHILD = "child:";
   public static final String AFTER = "after:";
+  public static final String SHARED = "shared:";
   public static final String ENDED = "ended:";
   public static final String CANCEL = "cancel:";
   public static final String CLEANUP = "cleanup:";
@@ -66,6 +68,7 @@ public final class StepNames {
           START + TIMER,
           START + RUN,
           AFTER,
+          SHARED,
           UNSEEN,
           TAKEN,
           BEGUN,

@@ -4,7 +4,8 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.StepNames.Author;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -37,10 +38,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   private static final int OVERHEAD = 80;
 
   private static final int PREVIEW_BYTES = 400;
-  private static final int ALL_PREVIEWS_BYTES = 16 * 1024;
-
-  /** The most previews. A history of data format 4 has no more entries, and so stays whole. */
-  private static final int MAX_PREVIEWS = 2_000;
+  private static final List<String> SHOWN_WHOLE = List.of(StepNames.STATE, StepNames.CLEANUP);
 
   /**
    * An entry of the history.
@@ -179,8 +177,15 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   }
 
   /** Returns whether an author has room for so many more entries with so many bytes. */
-  public boolean hasRoom(Author author, int entries, int bytes) {
-    return list().count(author) + entries <= MAX && list().bytes(author) + bytes <= MAX_BYTES;
+  public boolean hasRoom(Author author, int entries, int bytes, LedgerBounds bounds) {
+    int used = list().bytes(author) + (author == Author.LEDGER ? sharedBytes() : 0);
+    return list().count(author) + entries <= bounds.historyEntries()
+        && used + bytes <= bounds.historyBytes();
+  }
+
+  /** Returns how much larger the history is for a handler, who gets its {@link SharedValue}s. */
+  public int sharedBytes() {
+    return list().hiddenBytes();
   }
 
   /** Returns the entries from a position on that fit into {@code maxBytes}. */
@@ -205,9 +210,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
         + all.bytes(Author.LEDGER);
   }
 
-  /** Returns the approximate size of an entry, in memory and in binary form. */
+  /** Returns the approximate size of an entry as a handler gets it. */
   public static int bytesOf(Step step) {
-    return OVERHEAD + step.bytes();
+    return OVERHEAD + step.bytes() + SharedValue.hiddenBytes(step);
   }
 
   /** Returns the wait of the handler, unless one of its entries is there. */
@@ -230,9 +235,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return new Steps(list().plus(step), awaits, until);
   }
 
-  /** Returns the history with {@code step} in the place of the entry with the same name. */
-  public Steps replacing(Step step) {
-    return has(step.name()) ? map(it -> it.name().equals(step.name()) ? step : it) : plus(step);
+  /** Returns the history with a published state in the place of the previous one. */
+  public Steps withState(Step state) {
+    return new Steps(list().withState(state), awaits, until);
   }
 
   /** Returns a history whose wait ends at {@code latest}, or with the first awaited timer. */
@@ -291,26 +296,48 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
   /** Returns the entries that users see: the latest ones, with the beginning of each value. */
   public Steps withPreviews() {
-    if (finished.isEmpty()) {
-      return this;
-    }
-    List<Step> shown = finished.stream().filter(it -> StepNames.isShown(it.name())).toList();
-    List<Step> previews = new ArrayList<>();
-    int omitted = shown.size() > MAX_PREVIEWS ? shown.size() - MAX_PREVIEWS + 2 : 0;
-    if (omitted > 0) {
-      previews.add(new Step(StepNames.OMITTED, shown.get(0).at(), Bytes.utf8("" + omitted)));
-      shown.stream().limit(omitted).filter(Steps::isShownWhole).limit(1).forEach(previews::add);
-    }
-    int bytes = Math.min(PREVIEW_BYTES, ALL_PREVIEWS_BYTES / Math.max(1, shown.size() - omitted));
-    for (Step step : shown.subList(omitted, shown.size())) {
-      boolean fits = step.result().length() <= bytes || isShownWhole(step);
-      previews.add(fits ? step : step.withResult(step.result().slice(0, bytes)));
-    }
-    return new Steps(previews, awaits, until);
+    return withPreviews(LedgerBounds.DEFAULT);
   }
 
-  private static boolean isShownWhole(Step step) {
-    return step.name().equals(StepNames.STATE) || step.name().equals(StepNames.CLEANUP);
+  /** Works like {@link #withPreviews()}, in a time that does not grow with the omitted entries. */
+  public Steps withPreviews(LedgerBounds bounds) {
+    int shown = list().shown();
+    int kept = shown > bounds.previews() ? bounds.previews() - 2 : shown;
+    int bytes = Math.min(PREVIEW_BYTES, bounds.previewBytes() / Math.max(1, kept));
+    Deque<Step> previews = new ArrayDeque<>();
+    int first = finished.size();
+
+    while (previews.size() < kept) {
+      Step step = finished.get(--first);
+      if (StepNames.isShown(step.name())) {
+        previews.addFirst(preview(step, bytes));
+      }
+    }
+    if (kept < shown) {
+      addOmitted(previews, first, shown - kept);
+    }
+    return finished.isEmpty() ? this : new Steps(List.copyOf(previews), awaits, until);
+  }
+
+  /** Puts the mark for the entries before a position in front of the previews. */
+  private void addOmitted(Deque<Step> previews, int end, int omitted) {
+    SHOWN_WHOLE.stream()
+        .mapToInt(list()::positionOf)
+        .filter(position -> position >= 0 && position < end)
+        .min()
+        .ifPresent(position -> previews.addFirst(finished.get(position)));
+    Step oldest =
+        finished.stream().filter(it -> StepNames.isShown(it.name())).findFirst().orElseThrow();
+    previews.addFirst(new Step(StepNames.OMITTED, oldest.at(), Bytes.utf8("" + omitted)));
+  }
+
+  /** Cuts a value, but never the time of a timer: release 9199b788 cannot read such a preview. */
+  private static Step preview(Step step, int bytes) {
+    if (step.result().length() <= bytes || SHOWN_WHOLE.contains(step.name())) {
+      return step;
+    }
+    int least = Started.Timer.isStoredIn(step) ? Started.Timer.timeBytes(step) : 0;
+    return step.withResult(step.result().slice(0, Math.max(bytes, least)));
   }
 
   /** Returns a copy that does not share its bytes with a larger array. */
@@ -318,7 +345,8 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return map(step -> step.withResult(Bytes.wrap(step.result().toArray())));
   }
 
-  private Steps map(UnaryOperator<Step> change) {
+  /** Returns the history with each entry changed. */
+  public Steps map(UnaryOperator<Step> change) {
     return finished.isEmpty()
         ? this
         : new Steps(finished.stream().map(change).toList(), awaits, until);

@@ -211,6 +211,12 @@ public record TaskRecord(
     return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end);
   }
 
+  /** Returns the record of a task that cannot run again, because its payload and steps are gone. */
+  public TaskRecord withoutData() {
+    TaskContent unknown = TaskContent.withUnknownPayload(content.spec());
+    return new TaskRecord(id, unknown, order, submittedAt, award, tries, Steps.NONE, end);
+  }
+
   public TaskRecord withoutPayload() {
     return withData(Bytes.EMPTY, steps);
   }
@@ -235,10 +241,14 @@ public record TaskRecord(
    * steps, so that a manual retry can continue after them.
    */
   public TaskRecord ended(End how) {
+    return ended(how, LedgerBounds.DEFAULT);
+  }
+
+  public TaskRecord ended(End how, LedgerBounds bounds) {
     Bytes payload =
         content.payload().length() <= MAX_KEPT_PAYLOAD ? content.payload() : Bytes.EMPTY;
     TaskRecord kept =
-        how.status() == Status.FAILED ? this : withData(payload, steps.withPreviews());
+        how.status() == Status.FAILED ? this : withData(payload, steps.withPreviews(bounds));
     return new TaskRecord(
         id, kept.content, order, submittedAt, award, tries, kept.steps, Optional.of(how));
   }

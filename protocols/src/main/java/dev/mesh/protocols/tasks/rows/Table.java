@@ -45,7 +45,19 @@ public enum Table {
   /** By id: the requests of other ledgers for permits. */
   TICKETS(36),
   /** By ledger and number: the letters that another ledger has not confirmed. */
-  OUTBOX(37);
+  OUTBOX(37),
+  /** By task: the result that goes with its {@link #NEWS}. This table and the next need level 2. */
+  NEWS_RESULTS(38),
+  /** By parent and child: the open children that no history of an open task names any more. */
+  CHILDREN(39),
+  /** By parent: an ended task that still has rows in {@link #CHILDREN}. */
+  ESTATES(40),
+  /** By kind, checksum and entry: a result that the successors of one kind share. */
+  SHARED(41),
+  /** By the same: how many tasks share that result. */
+  SHARERS(42),
+  /** By name: the task groups that are being cancelled. */
+  CANCELS(43);
 
   private final byte code;
 

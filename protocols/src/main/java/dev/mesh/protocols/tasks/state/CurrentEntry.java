@@ -1,10 +1,10 @@
 package dev.mesh.protocols.tasks.state;
 
-import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 
-/** The head of the entry that is being applied, or else of the latest entry. */
+/** The head of the entry that is being applied, or else of the latest entry, and its work. */
 final class CurrentEntry {
   Stamp stamp = Stamp.ZERO;
   LedgerId ledger = LedgerId.ONLY;
@@ -12,11 +12,37 @@ final class CurrentEntry {
   /** Whether a leader has stamped the entry, see {@link Changes#beginUnstamped}. */
   boolean isStamped;
 
+  /** The highest feature level of any entry so far. */
+  int level = 1;
+
+  /** The task that a rule is working on, for the report of a fault; empty text if there is none. */
+  String task = "";
+
+  /** The work that is left of the present lot. No replica's heap has an influence on it. */
+  private long lotBytes;
+
   long steady() {
     return stamp.steady();
   }
 
   long wall() {
     return stamp.wall();
+  }
+
+  /** Returns whether the rules of {@link LedgerBounds#LOTS_LEVEL} apply. */
+  boolean worksInLots() {
+    return isStamped && level >= LedgerBounds.LOTS_LEVEL;
+  }
+
+  void beginLot(LedgerBounds bounds) {
+    lotBytes = bounds.lotBytes();
+  }
+
+  boolean hasRoomInLot() {
+    return lotBytes > 0;
+  }
+
+  void charge(long bytes) {
+    lotBytes -= bytes;
   }
 }

@@ -2,13 +2,12 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
@@ -16,8 +15,6 @@ import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.state.TaskRow.Waits;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * The tasks that wait for other tasks: for their {@link Predecessors}, or for a child that a
@@ -25,30 +22,13 @@ import java.util.TreeMap;
  * Letter}, whether or not that task is in this ledger, and keeps what it is told in its own {@link
  * Waits}.
  *
- * <p>A failed task goes on watching, because it and its predecessor may be retried. An entry does a
- * bounded amount of this work, and later entries go on with it.
+ * <p>A failed task goes on watching, because it and its predecessor may be retried. {@link
+ * Watchers} is the other side.
  */
 final class Dependencies {
-  /** How many watchers are told in the change that ends a task. */
-  private static final int FIRST_LOT = 16;
-
-  /** How many further watchers are told, and how many imported tasks linked, in each entry. */
-  private static final int LOT = 1_000;
-
-  /** A watcher counts once more for each so many bytes of the result that it gets. */
-  private static final int RESULT_BYTES_PER_WATCHER = 4 * 1024;
-
-  /**
-   * An end that not all watchers have been told of.
-   *
-   * @param lastTold the id of the last watcher that has been told
-   */
-  private record News(Status end, String lastTold) {}
-
   private final LedgerState state;
   private final BufferedRows rows;
   private final CurrentEntry entry;
-  private final SortedMap<String, News> news = new TreeMap<>();
 
   /** No unlinked task has a lower key; empty if there is no such task at all. */
   private Optional<Key> firstUnlinked;
@@ -57,17 +37,8 @@ final class Dependencies {
     this.state = state;
     this.rows = state.rows;
     this.entry = state.entry;
-    rows.forEach(
-        Table.NEWS.key(),
-        (key, value) -> {
-          BinaryReader in = new BinaryReader(value);
-          String id = key.endingAfter(Table.NEWS.key(), 0);
-          news.put(id, new News(in.constant(Status.values()), in.text()));
-        });
     firstUnlinked = rows.first(Table.UNLINKED.key(), 1).stream().map(Row::key).findFirst();
   }
-
-  // ---- the dependent task
 
   /** Returns a task that waits for others, and begins to watch them. */
   TaskRow await(TaskRow task, List<String> others) {
@@ -97,11 +68,10 @@ final class Dependencies {
   }
 
   void receive(Letter.Ended letter) {
-    Optional<TaskRow> found =
-        state
-            .tasks
-            .find(letter.dependent())
-            .filter(it -> it.waits().tasks().contains(letter.task()));
+    entry.task = letter.dependent();
+    Optional<TaskRow> dependent = state.tasks.find(letter.dependent());
+    entry.charge(dependent.map(it -> it.record().bytes()).orElse(0));
+    Optional<TaskRow> found = dependent.filter(it -> it.waits().tasks().contains(letter.task()));
     boolean willDo =
         found.isEmpty()
             || letter.completed()
@@ -118,6 +88,11 @@ final class Dependencies {
     String other = letter.task();
     List<String> left = task.waits().tasks().stream().filter(id -> !id.equals(other)).toList();
     Optional<String> failed = task.waits().failed().filter(id -> !id.equals(other));
+    if (entry.worksInLots() && !failed.equals(task.waits().failed())) {
+      // The task has kept only its first failed predecessor, so it asks the others again.
+      left.forEach(id -> send(id, new Letter.Watch(id, task.id())));
+      entry.charge((long) left.size() * Letter.MAX_BYTES);
+    }
     TaskRow informed =
         task.record().award().isPresent()
             ? state.workflows.adoptAwaited(task, other)
@@ -131,117 +106,27 @@ final class Dependencies {
         new Waits(waits.tasks(), waits.failed().or(() -> Optional.of(other)), 0, waits.unfit()));
   }
 
-  // ---- the watched task
-
-  void receive(Letter.Watch letter) {
-    Optional<TaskRow> task = state.tasks.findBrief(letter.task());
-    if (task.isPresent()) {
-      Key key = watchers(letter.task()).endingIn(letter.dependent());
-      if (rows.get(key).isEmpty()) {
-        rows.add(key, Bytes.EMPTY);
-      }
-      if (!task.get().isWatched()) {
-        state.tasks.find(letter.task()).ifPresent(it -> state.replace(it, it.watched()));
-      }
-    }
-    if (task.filter(it -> it.record().isOpen()).isEmpty()) {
-      boolean completed = task.isEmpty() && state.ended.hasCompleted(letter.task());
-      Optional<Bytes> result = completed ? resultOf(letter.task()) : Optional.empty();
-      send(
-          letter.dependent(),
-          new Letter.Ended(letter.task(), letter.dependent(), completed, result));
-    }
-  }
-
-  private Optional<Bytes> resultOf(String id) {
-    return state.ended.find(id).flatMap(TaskRecord::end).flatMap(Dependencies::resultOf);
-  }
-
-  private static Optional<Bytes> resultOf(TaskRecord.End end) {
-    return Optional.of(end.output()).filter(any -> end.status() == Status.COMPLETED);
-  }
-
-  void receive(Letter.Unwatch letter) {
-    rows.delete(watchers(letter.task()).endingIn(letter.dependent()));
-  }
-
-  static Key watchers(String task) {
-    return Table.WATCHERS.key().plus(task);
-  }
-
-  /** Returns the ids of the first tasks that watch a task, in any ledger. */
-  List<String> firstWatchers(TaskRow task, int limit) {
-    if (!task.isWatched()) {
-      return List.of();
-    }
-    Key all = watchers(task.id());
-    return rows.first(all, limit).stream().map(it -> it.key().endingAfter(all, 0)).toList();
-  }
-
-  /** Begins to tell the watchers of a task that it has ended. */
-  void ended(TaskRow task, TaskRecord.End end) {
-    if (task.isWatched()) {
-      tell(task.id(), new News(end.status(), ""), resultOf(end), FIRST_LOT);
-    }
-  }
-
-  /** Stops telling of an end, because the id stands for an open task again. */
-  void opened(String id) {
-    News untold = news.isEmpty() ? null : news.get(id);
-    if (untold != null) {
-      // A failure is outdated now. Any other end belongs to an earlier task, and must be told.
-      tell(id, untold, Optional.empty(), untold.end() == Status.FAILED ? 0 : Integer.MAX_VALUE);
-    }
-  }
-
-  /** Tells the next watchers of an end, and returns their number. A limit of 0 drops the news. */
-  private int tell(String id, News end, Optional<Bytes> result, int limit) {
-    Key all = watchers(id);
-    String last = end.lastTold();
-    List<Row> next = rows.first(all.endingIn(last).next(), all.end(), limit);
-    for (Row watcher : next) {
-      last = watcher.key().endingAfter(all, 0);
-      send(last, new Letter.Ended(id, last, end.end() == Status.COMPLETED, result));
-      if (end.end() != Status.FAILED) {
-        rows.delete(watcher.key());
-      }
-    }
-    Key key = Table.NEWS.key().endingIn(id);
-    if (limit > 0 && next.size() == limit) {
-      news.put(id, new News(end.end(), last));
-      rows.put(key, new BinaryWriter(64).constant(end.end()).text(last).done());
-    } else if (news.remove(id) != null) {
-      rows.delete(key);
-    }
-    return next.size();
-  }
-
-  boolean isTelling(String id) {
-    return news.containsKey(id);
-  }
-
-  // ---- work for later entries
+  // ---- imported tasks
 
   boolean hasWorkLeft() {
-    return !news.isEmpty() || firstUnlinked.isPresent();
+    return firstUnlinked.isPresent();
   }
 
-  /** Does a part of the work that earlier entries have left. */
+  /** Links the next lot of imported tasks. */
   void goOn() {
-    for (int left = LOT; left > 0 && !news.isEmpty(); ) {
-      String id = news.firstKey();
-      Optional<Bytes> result = resultOf(id);
-      int weight = 1 + result.map(Bytes::length).orElse(0) / RESULT_BYTES_PER_WATCHER;
-      left -= 1 + weight * tell(id, news.get(id), result, Math.max(1, left / weight));
-    }
     if (firstUnlinked.isPresent()) {
-      List<Row> next = rows.first(firstUnlinked.get(), Table.UNLINKED.key().end(), LOT);
-      next.forEach(this::link);
-      firstUnlinked = next.size() < LOT ? Optional.empty() : Optional.of(next.get(LOT - 1).key());
+      int lot = state.bounds.lot();
+      List<Row> next = rows.first(firstUnlinked.get(), Table.UNLINKED.key().end(), lot);
+      int count = 0;
+      while (count < next.size() && (!entry.worksInLots() || entry.hasRoomInLot())) {
+        link(next.get(count++));
+      }
+      firstUnlinked =
+          count == next.size() && count < lot
+              ? Optional.empty()
+              : Optional.of(next.get(count - 1).key());
     }
   }
-
-  // ---- imported tasks
 
   /**
    * Returns a task of data format 4 with the waits that follow from its record alone. The task is
@@ -284,8 +169,10 @@ final class Dependencies {
   private void link(Row unlinked) {
     rows.delete(unlinked.key());
     String id = unlinked.key().endingAfter(Table.UNLINKED.key(), 0);
+    entry.task = id;
     boolean isOld = new BinaryReader(unlinked.value()).flag();
     for (String other : state.tasks.findBrief(id).map(it -> it.waits().tasks()).orElse(List.of())) {
+      entry.charge(LedgerBounds.TOUCH_BYTES);
       boolean isLongGone = isOld && entry.ledger.keeps(other) && !state.isKnown(other);
       if (isLongGone) {
         send(id, new Letter.Ended(other, id, true, Optional.empty()));

@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.ledger.SharedValue;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
@@ -54,6 +55,15 @@ final class Invariants {
   private void checkCounts() {
     KindTable found = new KindTable();
     tasks.forEach(it -> found.add(it.kind(), it.record()));
+    sharers()
+        .forEach(
+            (it, count) -> {
+              checkEqual(
+                  "sharers of " + it,
+                  (long) state.shared.sharers(it.getKey(), it.getValue()),
+                  count);
+              found.add(it.getKey(), Counter.OPEN_BYTES, it.getValue().length());
+            });
     for (PageInfo page : state.ended.keptPages().values()) {
       page.summary()
           .tallies()
@@ -74,6 +84,14 @@ final class Invariants {
             .filter(it -> it.record().hasFailed())
             .map(TaskRow::id)
             .collect(Collectors.toSet()));
+  }
+
+  /** Counts the tasks that share each result, by kind and result. */
+  private Map<Map.Entry<String, SharedValue>, Long> sharers() {
+    return tasks.stream()
+        .flatMap(
+            task -> SharedResults.valuesOf(task).stream().map(it -> Map.entry(task.kind(), it)))
+        .collect(Collectors.groupingBy(it -> it, Collectors.counting()));
   }
 
   /** A group counts its open tasks. */
@@ -144,13 +162,13 @@ final class Invariants {
 
   /** A task that waits for another task of this ledger will be told of its end. */
   private void checkWatches(TaskRow task) {
-    boolean isLinked = state.rows.get(Dependencies.unlinkedKey(task.id())).isEmpty();
+    boolean isLinked =
+        state.rows.get(Dependencies.unlinkedKey(task.id())).isEmpty() && !state.mail.hasWorkLeft();
     if (task.record().isOpen() && task.waits().failed().isEmpty() && isLinked) {
       for (String other : task.waits().tasks()) {
-        boolean watches =
-            state.rows.get(Dependencies.watchers(other).endingIn(task.id())).isPresent();
+        boolean watches = state.rows.get(Watchers.of(other).endingIn(task.id())).isPresent();
         boolean willEnd =
-            state.dependencies.isTelling(other)
+            state.watchers.isTelling(other)
                 || state
                     .findBrief(other)
                     .filter(it -> it.record().isOpen() && it.isWatched())

@@ -21,10 +21,10 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
-import dev.mesh.protocols.tasks.state.TaskRow.Permit;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -53,37 +53,32 @@ import java.util.function.UnaryOperator;
  * </ul>
  */
 final class LedgerRules implements Changes {
-  /** The most task groups, and the most limits, that one {@link #sweep} deletes. */
-  private static final int SWEEP_LOT = 1_000;
-
   private final LedgerState state;
   private final CurrentEntry entry;
   private final Signals signals;
 
-  LedgerRules(LedgerState state) {
+  private final EntryFrame frame;
+
+  LedgerRules(LedgerState state, EntryFrame frame) {
     this.state = state;
+    this.frame = frame;
     this.entry = state.entry;
     this.signals = new Signals(state);
   }
 
   @Override
   public void begin(Stamp stamp, LedgerId ledger) {
-    entry.stamp = new Stamp(stamp.wall(), Math.max(stamp.steady(), entry.steady()));
-    entry.ledger = ledger;
-    entry.isStamped = true;
-    state.dependencies.goOn();
-    deliverToSelf();
+    frame.begin(stamp, ledger);
   }
 
   @Override
   public void beginUnstamped(long wallMillis) {
-    entry.stamp = entry.stamp.advancedTo(wallMillis);
-    entry.isStamped = false;
+    frame.beginUnstamped(wallMillis);
   }
 
-  void endEntry() {
-    deliverToSelf();
-    state.limits.endEntry();
+  @Override
+  public Verdict apply(String task, Function<Changes, Verdict> change) {
+    return frame.apply(task, change);
   }
 
   // ---- a task's way
@@ -110,8 +105,9 @@ final class LedgerRules implements Changes {
     return Verdict.DONE;
   }
 
-  private Optional<TaskRow> open(String id) {
-    return state.find(id).filter(task -> task.record().isOpen());
+  /** Returns an open task that is about to change. */
+  Optional<TaskRow> open(String id) {
+    return state.find(id).filter(task -> task.record().isOpen()).map(state.children::settled);
   }
 
   private TaskRow awarded(TaskRow task, WorkerId winner) {
@@ -129,6 +125,10 @@ final class LedgerRules implements Changes {
         || (entry.isStamped && (task.record().isHeld() || task.isBlocked(entry.steady())))) {
       return Verdict.STALE;
     } else if (entry.isStamped && !state.limits.mayAward(task)) {
+      if (task.permit()
+          .isShelved()) { // a worker wants the task, so it asks with its own rank again
+        state.replace(task, state.limits.release(task, OptionalLong.empty()));
+      }
       return Verdict.TOO_MANY;
     }
     state.replace(task, awarded(entry.isStamped ? state.workflows.woken(task) : task, winner));
@@ -155,8 +155,9 @@ final class LedgerRules implements Changes {
     int page = state.ended.number();
     TaskRecord record =
         entry.isStamped
-            ? state.workflows.ended(task, end)
-            : OldHistories.unmarked(task.record()).ended(end);
+            ? state.workflows.ended(
+                how == Status.FAILED ? state.shared.withCopies(task) : task, end)
+            : OldHistories.unmarked(task.record()).ended(end, state.bounds);
     // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
     record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
     TaskRow ended = state.markedIfOld(task.moved(record, entry.steady(), page));
@@ -166,10 +167,11 @@ final class LedgerRules implements Changes {
     } else {
       state.moveToPage(task, ended);
     }
+    state.shared.release(task);
     state.groups.update(
         task, how == Status.FAILED ? 1 : 0, it -> it.plusOpen(-1).plusEnded(how, 1).endingOn(page));
     state.ended.add(record, task.kind(), entry.steady());
-    state.dependencies.ended(task, end);
+    state.watchers.ended(task, end);
     countEnd(task, how, token != 0);
     if (entry.isStamped) {
       state.kinds.hourOf(task.kind()).ended(end, entry.steady());
@@ -270,7 +272,7 @@ final class LedgerRules implements Changes {
     return state.find(id).filter(task -> task.record().accepts(token));
   }
 
-  private Verdict change(Optional<TaskRow> task, UnaryOperator<TaskRow> next) {
+  Verdict change(Optional<TaskRow> task, UnaryOperator<TaskRow> next) {
     task.ifPresent(it -> state.replace(it, next.apply(it)));
     return task.isPresent() ? Verdict.DONE : Verdict.STALE;
   }
@@ -287,7 +289,7 @@ final class LedgerRules implements Changes {
 
   @Override
   public Verdict reopen(String id, Optional<TaskRecord> record) {
-    Optional<TaskRow> failed = state.find(id);
+    Optional<TaskRow> failed = state.find(id).map(state.children::settled);
     if (failed.filter(it -> it.record().isOpen()).isPresent()) {
       return Verdict.EXISTS;
     }
@@ -302,7 +304,7 @@ final class LedgerRules implements Changes {
     again = entry.isStamped ? again : again.waiting(Award.State.FAILED, Tries.NONE);
     TaskRow task = source.get().moved(again, entry.steady(), 0).fit();
     task = state.dependencies.await(task, task.waits().tasks());
-    state.dependencies.opened(id);
+    state.watchers.opened(id);
     if (failed.isPresent()) {
       state.failures.remove(failed.get());
       state.replace(failed.get(), task);
@@ -336,17 +338,19 @@ final class LedgerRules implements Changes {
     }
     for (boolean goesOn = !entry.isStamped; goesOn; ) {
       List<Failures.Failure> old =
-          state.failures.oldest(SWEEP_LOT).stream().filter(it -> it.page() < firstKept).toList();
+          state.failures.oldest(state.bounds.lot()).stream()
+              .filter(it -> it.page() < firstKept)
+              .toList();
       old.forEach(it -> dropFailed(it.id(), it.order()));
-      goesOn = old.size() == SWEEP_LOT;
+      goesOn = old.size() == state.bounds.lot();
     }
     return Verdict.DONE;
   }
 
   @Override
   public Verdict sweep() {
-    state.groups.sweep(SWEEP_LOT);
-    state.limits.sweep(SWEEP_LOT);
+    state.groups.sweep(state.bounds.lot());
+    state.limits.sweep(state.bounds.lot());
     return Verdict.DONE;
   }
 
@@ -362,7 +366,7 @@ final class LedgerRules implements Changes {
   public Verdict pause(String kind, boolean on) {
     if (!on) {
       state.paused.remove(kind);
-    } else if (state.paused.size() >= LedgerState.MAX_PAUSED && !state.isPaused(kind)) {
+    } else if (state.paused.size() >= state.bounds.pausedKinds() && !state.isPaused(kind)) {
       return Verdict.TOO_MANY;
     } else {
       state.paused.add(kind);
@@ -373,6 +377,23 @@ final class LedgerRules implements Changes {
   @Override
   public Verdict seal(String call) {
     state.seals.add(call);
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict cancelGroup(String name) {
+    state.groups.beginCancel(name, state.order);
+    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict groupCancelled(String name, long order) {
+    return state.groups.endCancel(name, order) ? Verdict.DONE : Verdict.STALE;
+  }
+
+  @Override
+  public Verdict boundResults(long bytes) {
+    state.shared.setBound(bytes);
     return Verdict.DONE;
   }
 
@@ -391,15 +412,21 @@ final class LedgerRules implements Changes {
 
   @Override
   public Verdict yieldPermit(String id) {
-    return change(
-        open(id).filter(it -> it.permit().isHeld() && !it.record().isHeld()),
-        it ->
-            state.limits.release(it, OptionalLong.empty()).with(it.waits().overAt(entry.steady())));
+    return change(withUnusedPermit(id), it -> state.limits.yielded(it, false));
+  }
+
+  @Override
+  public Verdict shelve(String id) {
+    return change(withUnusedPermit(id), it -> state.limits.yielded(it, true));
+  }
+
+  private Optional<TaskRow> withUnusedPermit(String id) {
+    return open(id).filter(it -> it.permit().isHeld() && !it.record().isHeld());
   }
 
   @Override
   public Verdict deliver(Letter.Batch letters) {
-    state.mail.receive(letters, letter -> receive(letters.from(), letter));
+    state.mail.receive(letters, letter -> frame.receive(letters.from(), letter));
     return Verdict.DONE;
   }
 
@@ -407,28 +434,5 @@ final class LedgerRules implements Changes {
   public Verdict delivered(int ledger, long lastLetter) {
     state.mail.confirm(ledger, lastLetter);
     return Verdict.DONE;
-  }
-
-  private void deliverToSelf() {
-    state.mail.drain(letter -> receive(entry.ledger.number(), letter));
-  }
-
-  private void receive(int from, Letter letter) {
-    if (letter instanceof Letter.Watch it) {
-      state.dependencies.receive(it);
-    } else if (letter instanceof Letter.Unwatch it) {
-      state.dependencies.receive(it);
-    } else if (letter instanceof Letter.Ended it) {
-      state.dependencies.receive(it);
-    } else if (letter instanceof Letter.Ask it) {
-      state.limits.receive(from, it);
-    } else if (letter instanceof Letter.Release it) {
-      state.limits.receive(from, it);
-    } else if (letter instanceof Letter.Grant it) {
-      // Without such a task, the request was withdrawn, and that letter takes the permit back.
-      change(
-          open(it.task()).filter(task -> task.permit().ticket() == it.ticket()),
-          task -> task.with(new Permit(it.ticket(), true, entry.steady())));
-    }
   }
 }

@@ -3,13 +3,16 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.Changes;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -18,6 +21,7 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,19 +38,20 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>the states of a task, and what each change does: {@link LedgerRules};
+ *   <li>the work of one entry, and rules that throw: {@link EntryFrame};
  *   <li>when a waiting task is due: {@link TaskRow#turn};
- *   <li>waiting for other tasks: {@link Dependencies}; for permits: {@link Limits};
- *   <li>children, cancels and continuing as new: {@link Workflows}; signals: {@link Signals};
+ *   <li>waiting for other tasks: {@link Dependencies}, {@link Watchers}; for permits: {@link
+ *       Limits};
+ *   <li>children, cancels and continuing as new: {@link Workflows}, {@link Children}; signals:
+ *       {@link Signals};
  *   <li>what is in the heap: {@link TaskTable};
  *   <li>lists: {@link TaskLists};
  *   <li>what always holds: {@link Invariants}.
  * </ul>
  */
 public final class LedgerState {
-  /** The maximum number of paused kinds. */
-  public static final int MAX_PAUSED = 100;
-
   private static final Key COUNTERS = Table.COUNTERS.key();
+  private static final Key LEVEL = COUNTERS.plus("level");
 
   // A checkpoint is due at any of these sizes. They bound the heap, and the time that it takes.
   private static final int MAX_UNSTORED_TASKS = 4_000;
@@ -67,8 +72,11 @@ public final class LedgerState {
   final Seals seals;
   final Limits limits;
   final Dependencies dependencies;
+  final Watchers watchers;
+  final SharedResults shared;
+  final Children children;
   final Workflows workflows;
-  private final LedgerRules rules;
+  private final EntryFrame frame;
 
   /** The number of tasks that the ledger has accepted. */
   long order;
@@ -85,7 +93,11 @@ public final class LedgerState {
     this.bounds = bounds;
     rows = new BufferedRows(stored);
     ended =
-        new EndedTasks(rows, rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY));
+        new EndedTasks(
+            rows,
+            rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY),
+            bounds.pageWeight());
+    rows.get(LEVEL).ifPresent(it -> entry.level = new BinaryReader(it).i32());
     lines = new Lines(rows);
     tasks = new TaskTable(rows, lines);
     kinds.load(rows);
@@ -93,21 +105,38 @@ public final class LedgerState {
     failures = new Failures(rows);
     mail = new Mail(rows, entry);
     seals = new Seals(rows);
-    limits = new Limits(rows, entry, lines, mail);
+    limits = new Limits(rows, entry, lines, mail, bounds.shown());
     dependencies = new Dependencies(this);
+    watchers = new Watchers(this);
+    shared = new SharedResults(this);
+    children = new Children(this);
     workflows = new Workflows(this);
-    rules = new LedgerRules(this);
+    frame = new EntryFrame(this);
   }
 
-  /** Applies an entry of the log. Read the returned verdicts with {@link LedgerEntry#verdict}. */
+  /** Applies an entry at the highest level so far. */
   public Bytes apply(Bytes logEntry) {
-    return apply(logEntry, 1, List.of());
+    return apply(logEntry, entry.level, List.of());
   }
 
+  /**
+   * Applies an entry of the log. Read the returned verdicts with {@link LedgerEntry#verdict}.
+   *
+   * @param level the feature level of the entry; the rules never go back to a lower one
+   * @param discarded tasks that fail first, without their payloads and steps. The entry's changes
+   *     to these tasks are skipped
+   * @throws TaskFaultException if a rule throws
+   */
   public Bytes apply(Bytes logEntry, int level, List<String> discarded) {
-    Bytes verdicts = LedgerEntry.apply(logEntry, rules);
-    rules.endEntry();
-    return verdicts;
+    raiseLevel(level);
+    return frame.apply(logEntry, discarded);
+  }
+
+  void raiseLevel(int level) {
+    if (level > entry.level) {
+      entry.level = level;
+      rows.put(LEVEL, new BinaryWriter(Integer.BYTES).i32(level).done());
+    }
   }
 
   // ---- changing a task
@@ -140,7 +169,7 @@ public final class LedgerState {
   /** Adds a {@link #newTask}. */
   void accept(TaskRow task) {
     order++;
-    dependencies.opened(task.id());
+    watchers.opened(task.id());
     add(dependencies.await(task, task.spec().after().tasks()));
     groups.update(task, 0, group -> group.plusOpen(1));
     countOpened(task);
@@ -170,6 +199,7 @@ public final class LedgerState {
     limits.update(Optional.of(before), after);
     tasks.remove(before);
     dependencies.forget(before);
+    children.forget(before);
     count(before, after);
   }
 
@@ -177,6 +207,7 @@ public final class LedgerState {
   void removeFailed(TaskRow failed) {
     tasks.remove(failed);
     dependencies.forget(failed);
+    children.forget(failed);
     failures.remove(failed);
     groups.update(failed, -1, group -> group);
     kinds.remove(failed.kind(), failed.record());
@@ -197,9 +228,58 @@ public final class LedgerState {
 
   // ---- reading
 
-  /** Returns whether a task with this id is open, or has ended and is not forgotten. */
+  /** Returns whether a task with this id is open, is not forgotten, or has left work behind. */
   public boolean isKnown(String id) {
-    return ended.pageOf(id) != EndedTasks.UNKNOWN || tasks.findBrief(id).isPresent();
+    return ended.pageOf(id) != EndedTasks.UNKNOWN
+        || tasks.findBrief(id).isPresent()
+        || (worksInLots() && (watchers.isTelling(id) || children.hasEstate(id)));
+  }
+
+  /** Returns the highest feature level of any entry so far. */
+  public int level() {
+    return entry.level;
+  }
+
+  /** Returns whether the leader may write the changes of {@link LedgerBounds#LOTS_LEVEL}. */
+  public boolean worksInLots() {
+    return entry.level >= LedgerBounds.LOTS_LEVEL;
+  }
+
+  public LedgerBounds bounds() {
+    return bounds;
+  }
+
+  /** Returns the id of the task whose history gets the end of this one. */
+  public Optional<String> parentOf(TaskRow task) {
+    return children.parentOf(task);
+  }
+
+  /** Returns the id of the child that the latest entry has started for an entry of its parent. */
+  public Optional<String> findNewChild(String parent, String step) {
+    return tasks
+        .inHeap()
+        .filter(it -> it.isChildOf(parent) && it.ties().owner().orElseThrow().step().equals(step))
+        .max(Comparator.comparingLong(it -> it.record().order()))
+        .map(TaskRow::id);
+  }
+
+  /** Returns the latest award of a task, with the first page of its history. */
+  public AwardedTask awardOf(TaskRecord task) {
+    return AwardedTask.of(task, forHandler(task, task.steps().page(0, bounds.pageBytes())));
+  }
+
+  /** Returns entries of an open task's history as its handler gets them. */
+  public List<Step> forHandler(TaskRecord task, List<Step> entries) {
+    if (task.steps().sharedBytes() == 0) {
+      return entries;
+    }
+    String kind = task.content().readKind();
+    return entries.stream().map(it -> shared.forHandler(kind, it)).toList();
+  }
+
+  /** Returns the bound that {@link Changes#boundResults} has set. */
+  public long resultsBound() {
+    return shared.bound();
   }
 
   /** Returns an open or a failed task. */
@@ -231,6 +311,16 @@ public final class LedgerState {
     return tasks.inHeap().map(TaskRow::record).filter(TaskRecord::isHeld).toList();
   }
 
+  /** Returns the held tasks that must be cancelled with their parents, and have no chore yet. */
+  public List<TaskRow> heldOrphans() {
+    return children.hasWorkLeft()
+        ? tasks
+            .inHeap()
+            .filter(it -> it.record().isHeld() && children.isUnsettledOrphan(it))
+            .toList()
+        : List.of();
+  }
+
   /** Returns the approximate heap size of the tasks that workers hold. */
   public long heldBytes() {
     return tasks.heldBytes();
@@ -244,6 +334,21 @@ public final class LedgerState {
   /** Returns whether no limit keeps a waiting task from starting at this steady time. */
   public boolean hasPermitFor(TaskRow task, long now) {
     return limits.hasPermitFor(task, now);
+  }
+
+  /** Returns the places of this ledger's tasks that wait for the same permits as a ticket. */
+  public List<Place> rivalsOf(String ticket) {
+    return limits.rivalsOf(ticket);
+  }
+
+  /** Returns the task groups that are being cancelled, see {@link Changes#cancelGroup}. */
+  public List<String> cancelledGroups() {
+    return groups.cancelled();
+  }
+
+  /** Returns the order below which the tasks of a group must be cancelled. */
+  public Optional<Long> cancelOf(String group) {
+    return groups.cancelOf(group);
   }
 
   /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
@@ -297,7 +402,15 @@ public final class LedgerState {
 
   /** Returns whether the state has work for further entries, even for empty ones. */
   public boolean hasWorkLeft() {
-    return dependencies.hasWorkLeft();
+    return dependencies.hasWorkLeft()
+        || watchers.hasWorkLeft()
+        || children.hasWorkLeft()
+        || mail.hasWorkLeft();
+  }
+
+  /** Returns whether further work waits for another ledger, so that entries may be rare. */
+  public boolean isStalled() {
+    return watchers.isStalled();
   }
 
   /** Returns whether {@link Changes#sweep} would delete something at this steady time. */
@@ -342,6 +455,8 @@ public final class LedgerState {
     mail.store();
     seals.store();
     limits.store();
+    watchers.store();
+    children.store();
     BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);
     out.i64(entry.wall()).i64(entry.steady()).u8(entry.ledger.number()).u8(entry.ledger.count());
     ended.store().writeTo(out.texts(paused));

@@ -11,13 +11,20 @@ import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -26,12 +33,13 @@ import java.util.TreeMap;
  * the key, one for each {@link Line}. Only the first tasks that could get a permit also stand in
  * the ledger's lines, so a full limit costs the leader nothing and blocks no other task. Times are
  * by the steady clock.
+ *
+ * <p>At level 1, each queue shows its own first tasks. From level 2 on, the queues whose tasks the
+ * same workers can run form a market, which shows its first tasks by {@link Place#BY_RANK}. So the
+ * work of an entry does not grow with the number of priorities.
  */
 final class LimitKey {
   static final long NEVER = Long.MAX_VALUE;
-
-  /** The most tasks of a queue that stand in the ledger's lines at once. */
-  private static final int MAX_SHOWN = 64;
 
   /** With more times than this, later ones are rounded up to this fraction of the window. */
   private static final int MAX_EXACT_TIMES = 64;
@@ -43,6 +51,9 @@ final class LimitKey {
    */
   private record Queue(long tasks, Position floor) {}
 
+  /** A task in a queue, with the number of permits that it allows. */
+  private record Asker(Place place, int max) {}
+
   private final BufferedRows rows;
   private final String name;
   private final Map<Line, Queue> queues = new LinkedHashMap<>();
@@ -52,6 +63,12 @@ final class LimitKey {
 
   /** The permits that tasks hold: under a rate until their start, otherwise while they run. */
   private int holders;
+
+  /** The queues that a task has left since the key was read, so that their floors are no heads. */
+  private final Set<Line> left = new HashSet<>();
+
+  /** No task in the queues allows more permits. Only level 2 stores this. */
+  private int greatestMax;
 
   /** The places in the ledger's lines. */
   private Set<Place> shown = Set.of();
@@ -116,12 +133,14 @@ final class LimitKey {
   void enter(Place place, int max) {
     Position position = place.position();
     rows.add(of(place.line()).keyOf(position), PositionRows.valueOf(position).i32(max).done());
+    greatestMax = queues.isEmpty() ? max : Math.max(greatestMax, max);
     Queue queue = queues.getOrDefault(place.line(), new Queue(0, position));
     Position floor = position.compareTo(queue.floor()) < 0 ? position : queue.floor();
     queues.put(place.line(), new Queue(queue.tasks() + 1, floor));
   }
 
   void leave(Place place) {
+    left.add(place.line());
     rows.delete(of(place.line()).keyOf(place.position()));
     queues.computeIfPresent(
         place.line(), (line, it) -> it.tasks() == 1 ? null : new Queue(it.tasks() - 1, it.floor()));
@@ -140,10 +159,15 @@ final class LimitKey {
   }
 
   /** Puts the first tasks into the ledger's lines, and writes the key's row. */
-  void save(Lines lines, Stamp now) {
+  void save(Lines lines, CurrentEntry entry, int maxShown) {
+    Stamp now = entry.stamp;
     timed.headMap(now.steady(), true).clear();
     Set<Place> next = new LinkedHashSet<>();
-    queues.replaceAll((line, queue) -> show(line, queue, now, next));
+    if (entry.worksInLots()) {
+      showMarkets(now, maxShown, next);
+    } else {
+      queues.replaceAll((line, queue) -> show(line, queue, now, maxShown, next));
+    }
     lines.exchange(shown, next);
     shown = next;
     storedEnd.ifPresent(rows::delete);
@@ -151,14 +175,14 @@ final class LimitKey {
     if (holders == 0 && queues.isEmpty() && timed.isEmpty()) {
       rows.delete(rowKey());
     } else {
-      rows.put(rowKey(), toBytes());
+      rows.put(rowKey(), toBytes(entry.worksInLots()));
     }
   }
 
   /**
    * Adds the first tasks of a queue to {@code places}, and returns the queue with its new floor.
    */
-  private Queue show(Line line, Queue queue, Stamp now, Set<Place> places) {
+  private Queue show(Line line, Queue queue, Stamp now, int maxShown, Set<Place> places) {
     List<Position> seen = new ArrayList<>();
     PositionRows tasks = of(line);
     tasks.scan(
@@ -169,10 +193,82 @@ final class LimitKey {
           if (freeAt != NEVER) {
             places.add(delayed(new Place(line, position), freeAt, now));
           }
-          return freeAt != NEVER && seen.size() < Math.min(MAX_SHOWN, queue.tasks());
+          return freeAt != NEVER && seen.size() < Math.min(maxShown, queue.tasks());
         });
     places.add(new Place(line, seen.get(0)).with(Line.Purpose.LIMIT));
     return new Queue(queue.tasks(), seen.get(0));
+  }
+
+  private void showMarkets(Stamp now, int maxShown, Set<Place> places) {
+    for (Line line : left) {
+      queues.computeIfPresent(
+          line, (same, it) -> new Queue(it.tasks(), read(line, 1).get(0).place().position()));
+    }
+    Map<Line, List<Place>> markets = new LinkedHashMap<>();
+    queues.forEach(
+        (line, queue) ->
+            markets
+                .computeIfAbsent(line.market(), any -> new ArrayList<>())
+                .add(new Place(line, queue.floor())));
+    boolean isFull = holders >= greatestMax;
+    for (List<Place> heads : markets.values()) {
+      places.add(
+          Collections.min(heads, Comparator.comparing(Place::position)).with(Line.Purpose.LIMIT));
+      if (!isFull) {
+        showMarket(heads, now, Math.max(2, maxShown / markets.size()), places);
+      }
+    }
+  }
+
+  /**
+   * Adds the best due tasks of a market to {@code places}, and the task that is due next. When one
+   * of them gets a permit, the key is saved again.
+   */
+  private void showMarket(List<Place> heads, Stamp now, int most, Set<Place> places) {
+    PriorityQueue<Place> due = new PriorityQueue<>(Place.BY_RANK);
+    List<Place> later = new ArrayList<>();
+    heads.forEach(it -> (it.isDue(now) ? due : later).add(it));
+    Map<Line, Deque<Asker>> read = new HashMap<>();
+    for (int count = 0; count < most && !due.isEmpty(); count++) {
+      int wanted = most - count + 1;
+      Deque<Asker> queue =
+          read.computeIfAbsent(due.remove().line(), line -> new ArrayDeque<>(read(line, wanted)));
+      if (!show(queue.remove(), count, now, places)) {
+        return;
+      } else if (!queue.isEmpty()) {
+        (queue.element().place().isDue(now) ? due : later).add(queue.element().place());
+      }
+    }
+    later.stream()
+        .min(Comparator.comparing(Place::position))
+        .map(
+            it ->
+                read.containsKey(it.line())
+                    ? read.get(it.line()).element()
+                    : read(it.line(), 1).get(0))
+        .ifPresent(it -> show(it, 0, now, places));
+  }
+
+  /** Adds a task to {@code places} if there will be a permit for it, after so many others. */
+  private boolean show(Asker task, int others, Stamp now, Set<Place> places) {
+    long freeAt = freeAt(task.max(), others, now.steady());
+    if (freeAt != NEVER) {
+      places.add(delayed(task.place(), freeAt, now));
+    }
+    return freeAt != NEVER;
+  }
+
+  /** Reads the first tasks of a queue. */
+  private List<Asker> read(Line line, int limit) {
+    Queue queue = queues.get(line);
+    List<Asker> first = new ArrayList<>();
+    PositionRows tasks = of(line);
+    tasks.scan(
+        tasks.keyOf(queue.floor()),
+        (position, rest) ->
+            first.add(new Asker(new Place(line, position), rest.i32()))
+                && first.size() < Math.min(limit, queue.tasks()));
+    return first;
   }
 
   /** Returns the place of a task that is due, but not before its permit is free. */
@@ -188,14 +284,15 @@ final class LimitKey {
 
   // ---- binary form
 
-  private Bytes toBytes() {
+  private Bytes toBytes(boolean withMax) {
     BinaryWriter out = new BinaryWriter(256).i32(holders);
     out.list(timed.entrySet(), (it, to) -> to.i64(it.getKey()).i32(it.getValue()));
     out.list(
         queues.entrySet(),
         (it, to) ->
             new Place(it.getKey(), it.getValue().floor()).writeTo(to.i64(it.getValue().tasks())));
-    return out.list(shown, Place::writeTo).done();
+    out.list(shown, Place::writeTo);
+    return (withMax ? out.i32(greatestMax) : out).done();
   }
 
   private void readFrom(BinaryReader in) {
@@ -209,5 +306,6 @@ final class LimitKey {
       queues.put(floor.line(), new Queue(tasks, floor.position()));
     }
     shown = new LinkedHashSet<>(in.list(Place::readFrom));
+    greatestMax = in.hasMore() ? in.i32() : Integer.MAX_VALUE;
   }
 }

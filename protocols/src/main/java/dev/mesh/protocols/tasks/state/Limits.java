@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.state.TaskRow.Permit;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,10 +31,14 @@ import java.util.function.Function;
  *
  * <p>One ledger counts the permits of a key ({@link LimitKey}). The task of another ledger asks for
  * a permit by a {@link Letter}, queues here as a ticket, and goes to a worker once it has the
- * permit. If it finds no worker for a while, it gives the permit back and asks again.
+ * permit. If it finds no worker for a while, it gives the permit back and asks again, from level 2
+ * on behind the other tasks.
  */
 final class Limits {
   private static final Key LAST_TICKET = Table.COUNTERS.key().plus("tickets");
+
+  /** A shelved task ranks as if it came a hundred years later. */
+  private static final long SHELVED_MILLIS = Duration.ofDays(36_500).toMillis();
 
   /** The request of another ledger. Its id is in its place. */
   record Ticket(int ledger, long number, String task, Limit limit, Place place, boolean isGranted) {
@@ -55,14 +60,16 @@ final class Limits {
   private final CurrentEntry entry;
   private final Lines lines;
   private final Mail mail;
+  private final int maxShown;
 
   /** The keys that the current entry has used. */
   private final Map<String, LimitKey> used = new LinkedHashMap<>();
 
   private long lastTicket;
 
-  Limits(BufferedRows rows, CurrentEntry entry, Lines lines, Mail mail) {
+  Limits(BufferedRows rows, CurrentEntry entry, Lines lines, Mail mail, int maxShown) {
     this.rows = rows;
+    this.maxShown = maxShown;
     this.entry = entry;
     this.lines = lines;
     this.mail = mail;
@@ -119,7 +126,7 @@ final class Limits {
     // Data format 4 has no record of starts, so its awards do not count towards a rate.
     if (task.record().isHeld() && !wasHeld && (entry.isStamped || !limit.isRate())) {
       use(limit.key()).take();
-      return task.with(new Permit(0, true, entry.steady()));
+      return task.with(Permit.NONE.granted(entry.steady()));
     }
     return task;
   }
@@ -160,10 +167,33 @@ final class Limits {
     if (current.permit().ticket() != 0 || place.isEmpty()) {
       return current;
     }
-    lastTicket++;
+    return current.with(ask(limit, place.get(), false));
+  }
+
+  private Permit ask(Limit limit, Place place, boolean isShelved) {
     mail.send(
-        entry.ledger.homeOf(limit), new Letter.Ask(lastTicket, limit, place.get(), entry.steady()));
-    return current.with(new Permit(lastTicket, false, 0));
+        entry.ledger.homeOf(limit), new Letter.Ask(++lastTicket, limit, place, entry.steady()));
+    return new Permit(lastTicket, false, 0, isShelved);
+  }
+
+  /**
+   * Returns a waiting task without its unused permit. The task keeps its rank among the workers.
+   */
+  TaskRow yielded(TaskRow task, boolean isShelved) {
+    TaskRow released = release(task, OptionalLong.empty());
+    long now = entry.steady();
+    if (!entry.worksInLots()) {
+      return released.with(task.waits().overAt(now));
+    }
+    Line line = task.turn().orElseThrow().line();
+    int priority = isShelved ? Byte.MIN_VALUE : Math.min(0, line.priority());
+    Place last =
+        new Place(
+            new Line(
+                line.purpose(), line.requirement(), priority, line.shard(), Line.Timing.STEADY),
+            new Position(
+                now, task.record().order(), task.id(), isShelved ? now + SHELVED_MILLIS : now, 0));
+    return released.with(ask(task.spec().limit().orElseThrow(), last, isShelved));
   }
 
   // ---- the tickets of other ledgers
@@ -187,6 +217,14 @@ final class Limits {
         ticketKey(id),
         new Ticket(from, ask.ticket(), there.id(), ask.limit(), here, false).toBytes());
     use(ask.limit().key()).enter(here, ask.limit().max());
+  }
+
+  /** Returns the tasks of this ledger that stand in the lines for the same permits as a ticket. */
+  List<Place> rivalsOf(String ticket) {
+    return rows.get(ticketKey(ticket)).map(Ticket::fromBytes).stream()
+        .flatMap(it -> new LimitKey(rows, it.limit().key()).shown().stream())
+        .filter(it -> it.line().purpose() == Line.Purpose.WORKER)
+        .toList();
   }
 
   Verdict grant(String id) {
@@ -226,7 +264,7 @@ final class Limits {
   /** Writes the keys that the entry has used. */
   void endEntry() {
     if (!used.isEmpty()) {
-      used.values().forEach(key -> key.save(lines, entry.stamp));
+      used.values().forEach(key -> key.save(lines, entry, maxShown));
       used.clear();
     }
   }

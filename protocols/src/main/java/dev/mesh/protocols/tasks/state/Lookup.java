@@ -33,13 +33,15 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       TaskRecord task = row.get().record();
       TaskView view = task.isOpen() ? viewOfOpen.apply(row.get()) : TaskView.of(task);
       if (call.withPayload()) {
-        List<String> awaitedBy = state.dependencies.firstWatchers(row.get(), MAX_AWAITED_BY);
+        List<String> awaitedBy = state.watchers.first(row.get(), MAX_AWAITED_BY);
         return of(new Answer.Found(call.number(), view, true, awaitedBy));
       }
       return of(task.isOpen() ? found(call, view) : ended(call, task));
     }
     int number = state.ended().pageOf(id);
-    if (number == EndedTasks.UNKNOWN) {
+    if (number == EndedTasks.UNKNOWN && state.isKnown(id)) {
+      return of(gone(call, id));
+    } else if (number == EndedTasks.UNKNOWN) {
       return of(
           new Answer.Refused(call.number(), Reason.NOT_FOUND, "there is no task '" + id + "'"));
     }

@@ -18,16 +18,24 @@ import java.util.function.Consumer;
 /**
  * The {@link Letter}s of a ledger. A letter to another ledger is stored under the next number for
  * that ledger until it is confirmed; the receiver applies each number once, in order. A letter to
- * this ledger itself takes effect at the end of the entry.
+ * this ledger itself takes effect at the end of the entry. From level 2 on, an entry applies one
+ * lot of them, and the rest is stored in the same way for the next entries.
  */
 public final class Mail {
   private static final Key NUMBERS = Table.COUNTERS.key().plus("mail");
+
+  private static final Key WINDOWS = Table.COUNTERS.key().plus("windows");
 
   /** The numbers of the latest letters between this ledger and another. */
   private static final class Numbers {
     long sent;
     long confirmed;
     long received;
+
+    /** The size of the news since the other ledger has last confirmed all news. */
+    long newsBytes;
+
+    long lastNews;
   }
 
   private final BufferedRows rows;
@@ -45,6 +53,12 @@ public final class Mail {
       numbers.confirmed = in.i64();
       numbers.received = in.i64();
     }
+    for (BinaryReader in = new BinaryReader(rows.get(WINDOWS).orElse(Bytes.EMPTY));
+        in.hasMore(); ) {
+      Numbers numbers = with(in.u8());
+      numbers.newsBytes = in.i64();
+      numbers.lastNews = in.i64();
+    }
   }
 
   private Numbers with(int ledger) {
@@ -59,7 +73,23 @@ public final class Mail {
   public List<Integer> addressees() {
     return others.isEmpty()
         ? List.of()
-        : others.keySet().stream().filter(it -> with(it).sent > with(it).confirmed).toList();
+        : others.keySet().stream()
+            .filter(it -> it != entry.ledger.number() && hasUnconfirmed(it))
+            .toList();
+  }
+
+  private boolean hasUnconfirmed(int ledger) {
+    Numbers numbers = others.get(ledger);
+    return numbers != null && numbers.sent > numbers.confirmed;
+  }
+
+  /** Returns whether letters to this ledger itself wait for a later entry. */
+  boolean hasWorkLeft() {
+    return hasUnconfirmed(entry.ledger.number());
+  }
+
+  private Letter read(int ledger, long number) {
+    return Letter.readFrom(new BinaryReader(rows.get(keyOf(ledger, number)).orElseThrow()));
   }
 
   /** Returns the first unconfirmed letters with numbers above {@code after}, at least one. */
@@ -68,8 +98,7 @@ public final class Mail {
     List<Letter> letters = new ArrayList<>();
     int bytes = 0;
     for (long number = first; number <= with(ledger).sent; number++) {
-      Letter next =
-          Letter.readFrom(new BinaryReader(rows.get(keyOf(ledger, number)).orElseThrow()));
+      Letter next = read(ledger, number);
       bytes += next.bytes();
       if (bytes > maxBytes && !letters.isEmpty()) {
         break;
@@ -88,24 +117,58 @@ public final class Mail {
     if (ledger == entry.ledger.number()) {
       toSelf.add(letter);
     } else {
-      BinaryWriter out = new BinaryWriter(64);
-      letter.writeTo(out);
-      rows.add(keyOf(ledger, ++with(ledger).sent), out.done());
+      write(ledger, letter);
     }
+  }
+
+  private void write(int ledger, Letter letter) {
+    BinaryWriter out = new BinaryWriter(64);
+    letter.writeTo(out);
+    rows.add(keyOf(ledger, ++with(ledger).sent), out.done());
+  }
+
+  /**
+   * Sends the news of an end to another ledger, unless that ledger has yet to confirm {@code
+   * windowBytes} of news. So a result with a million successors is never on the disk many times.
+   */
+  boolean sendNews(int ledger, Letter letter, long windowBytes) {
+    Numbers numbers = with(ledger);
+    long underWay = numbers.confirmed < numbers.lastNews ? numbers.newsBytes : 0;
+    if (underWay >= windowBytes) {
+      return false;
+    }
+    write(ledger, letter);
+    numbers.newsBytes = underWay + letter.bytes();
+    numbers.lastNews = numbers.sent;
+    return true;
   }
 
   /** Passes on the letters to this ledger itself, and those that they cause. */
   void drain(Consumer<Letter> receiver) {
-    while (!toSelf.isEmpty()) {
+    int self = entry.ledger.number();
+    while (mayGoOn() && hasWorkLeft()) {
+      Letter oldest = read(self, with(self).confirmed + 1);
+      confirm(self, with(self).confirmed + 1);
+      receiver.accept(oldest);
+    }
+    while (mayGoOn() && !toSelf.isEmpty()) {
       receiver.accept(toSelf.remove());
+    }
+    while (!toSelf.isEmpty()) {
+      write(self, toSelf.remove());
     }
   }
 
-  /** Passes on the letters of a batch that are next in order. */
+  private boolean mayGoOn() {
+    return !entry.worksInLots() || entry.hasRoomInLot();
+  }
+
+  /** Passes on the letters of a batch that are next in order, and at least one of them. */
   void receive(Letter.Batch batch, Consumer<Letter> receiver) {
     Numbers numbers = with(batch.from());
+    long before = numbers.received;
     for (int i = 0; i < batch.letters().size(); i++) {
-      if (batch.first() + i == numbers.received + 1) {
+      if (batch.first() + i == numbers.received + 1 && (numbers.received == before || mayGoOn())) {
         numbers.received++;
         receiver.accept(batch.letters().get(i));
       }
@@ -123,5 +186,10 @@ public final class Mail {
     BinaryWriter out = new BinaryWriter(32 * others.size());
     others.forEach((ledger, it) -> out.u8(ledger).i64(it.sent).i64(it.confirmed).i64(it.received));
     rows.put(NUMBERS, out.done());
+    if (others.values().stream().anyMatch(it -> it.lastNews > 0)) {
+      BinaryWriter windows = new BinaryWriter(32 * others.size());
+      others.forEach((ledger, it) -> windows.u8(ledger).i64(it.newsBytes).i64(it.lastNews));
+      rows.put(WINDOWS, windows.done());
+    }
   }
 }

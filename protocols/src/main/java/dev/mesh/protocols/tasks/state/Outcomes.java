@@ -1,7 +1,9 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.SharedValue;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -47,16 +49,42 @@ public final class Outcomes {
         letter.completed() ? "was no longer kept (mesh.tasks.retention)" : "did not complete";
     return task.with(
         letter.result().isPresent()
-            ? withResult(steps, other, new Step(name, now, letter.result().get()))
+            ? withResultOf(task, other, new Step(name, now, letter.result().get()), state)
             : steps.plus(failure(name, now, "task '%s' %s".formatted(other, why))));
   }
 
+  /** Returns the history of a successor with a result, which is shared if it is large. */
+  private static Steps withResultOf(TaskRow task, String other, Step result, LedgerState state) {
+    Steps steps = task.record().steps();
+    if (!state.entry.worksInLots()
+        || result.result().length() <= Math.max(SharedValue.MIN_BYTES, state.bounds.copiedBytes())
+        || !fits(steps, result, state.bounds)) {
+      return withResult(steps, other, result, state.bounds);
+    }
+    String error =
+        "task '%s' has completed, but the disk had no room for its result of %d bytes; let the waiting tasks of kind '%s' run, or give the mesh more space (mesh.tasks.max-open-bytes)";
+    return steps.plus(
+        state
+            .shared
+            .share(task.kind(), result)
+            .orElseGet(
+                () ->
+                    failure(
+                        result.name(),
+                        result.at(),
+                        error.formatted(other, result.result().length(), task.kind()))));
+  }
+
+  private static boolean fits(Steps steps, Step result, LedgerBounds bounds) {
+    return result.result().isEmpty() || steps.hasRoom(Author.LEDGER, 0, result.bytes(), bounds);
+  }
+
   /** Returns a history with the end of a child as the entry {@code name}. */
-  static Steps withEnd(Steps steps, String name, TaskRecord child) {
+  static Steps withEnd(Steps steps, String name, TaskRecord child, LedgerBounds bounds) {
     End end = child.end().orElseThrow();
     if (end.status() == Status.COMPLETED) {
       String peer = child.award().map(it -> it.worker().peer().value()).orElse("");
-      return withResult(steps, child.id(), new Step(name, end.at(), end.output(), peer));
+      return withResult(steps, child.id(), new Step(name, end.at(), end.output(), peer), bounds);
     }
     String error = "task '%s' has ended as %s".formatted(child.id(), status(end));
     if (end.status() == Status.FAILED) {
@@ -66,13 +94,13 @@ public final class Outcomes {
     return steps.plus(failure(name, end.at(), error));
   }
 
-  private static Steps withResult(Steps steps, String task, Step result) {
-    if (result.result().isEmpty() || steps.hasRoom(Author.LEDGER, 0, result.bytes())) {
+  private static Steps withResult(Steps steps, String task, Step result, LedgerBounds bounds) {
+    if (fits(steps, result, bounds)) {
       return steps.with(result);
     }
     String error =
         "task '%s' has completed, but its result of %d bytes does not fit: a task can keep %d bytes of other tasks' results; store large results elsewhere and return their names"
-            .formatted(task, result.result().length(), Steps.MAX_BYTES);
+            .formatted(task, result.result().length(), bounds.historyBytes());
     return steps.plus(failure(result.name(), result.at(), error));
   }
 

@@ -47,9 +47,11 @@ public final class Redistribution {
         sources.stream().flatMap(it -> it.paused.stream()).toList());
     state.entry.ledger = ledger;
     state.entry.isStamped = true;
+    state.raiseLevel((int) greatest(LedgerState::level));
     copyDroppedIds();
     copyPages();
     sources.forEach(this::copyTasks);
+    sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
     sources.forEach(this::copyGroups);
     target.store();
   }
@@ -103,6 +105,7 @@ public final class Redistribution {
         task -> {
           if (ledger.keeps(task.id())) {
             copy(task, offset);
+            state.shared.acquire(task, source.shared);
           }
           if (task.record().hasFailed()) {
             countEnded(task.record());
@@ -117,6 +120,7 @@ public final class Redistribution {
     TaskRow task = TaskRow.of(record, old.since() + offset);
     task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
     task = task.with(new TaskRow.Ties(false, old.ties().isContinued(), old.ties().owner()));
+    task = task.requeued(old.requeuedAt() == 0 ? 0 : old.requeuedAt() + offset);
     if (!task.waits().tasks().isEmpty()) {
       state.dependencies.linkLater(task, false);
     }
@@ -141,6 +145,7 @@ public final class Redistribution {
   }
 
   private void copyGroups(LedgerState source) {
+    source.cancelledGroups().forEach(name -> state.groups.beginCancel(name, state.order));
     if (ledger.number() == 0) {
       source.groups.forEach(
           (name, old) -> {

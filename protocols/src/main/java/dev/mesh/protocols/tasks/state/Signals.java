@@ -81,7 +81,7 @@ final class Signals {
   private boolean hasRoom(Steps steps, List<Step> entries) {
     int bytes = entries.stream().mapToInt(Step::bytes).sum();
     if (entry.isStamped) {
-      return steps.hasRoom(Author.SENDER, entries.size(), bytes);
+      return steps.hasRoom(Author.SENDER, entries.size(), bytes, state.bounds);
     }
     List<Step> old = steps.finished().stream().filter(Step::isSignal).toList();
     return old.size() < OLD_MAX

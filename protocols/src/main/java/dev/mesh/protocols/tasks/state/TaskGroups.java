@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -39,9 +40,13 @@ final class TaskGroups {
   private final BufferedRows rows;
   private final EndedTasks ended;
 
+  /** The groups that are being cancelled, each with the order below which its tasks must end. */
+  private final Rota cancels;
+
   TaskGroups(BufferedRows rows, EndedTasks ended) {
     this.rows = rows;
     this.ended = ended;
+    this.cancels = new Rota(rows, Table.CANCELS);
   }
 
   Optional<TaskGroup> get(String name) {
@@ -106,6 +111,29 @@ final class TaskGroups {
 
   private static Key endKey(String name, Stored it) {
     return Table.GROUP_ENDS.key().plus(it.group().lastPage()).endingIn(name);
+  }
+
+  void beginCancel(String name, long order) {
+    cancels.put(name, new BinaryWriter(Long.BYTES).i64(order).done());
+  }
+
+  /** Ends a cancel, unless a later one has taken its place. Returns whether the cancel is over. */
+  boolean endCancel(String name, long order) {
+    boolean isOver = cancelOf(name).filter(latest -> latest > order).isEmpty();
+    if (isOver) {
+      cancels.remove(name);
+    }
+    return isOver;
+  }
+
+  Optional<Long> cancelOf(String name) {
+    return cancels.get(name).map(it -> new BinaryReader(it).i64());
+  }
+
+  List<String> cancelled() {
+    List<String> names = new ArrayList<>();
+    cancels.forEach((name, order) -> names.add(name));
+    return names;
   }
 
   /** Returns the first rows that mark a group as over. */

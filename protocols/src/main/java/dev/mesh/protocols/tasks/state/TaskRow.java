@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
@@ -24,6 +25,9 @@ import java.util.stream.Stream;
  *
  * @param since when the task was submitted or, if it has failed, when it failed
  * @param page the page of ended tasks that has the id of a failed task; 0 for an open task
+ * @param requeuedAt when the task went to the back of its line; 0 if it has the rank of its
+ *     submission
+ * @param unreadBytes the size of the payload and the steps, if the record was read without them
  */
 public record TaskRow(
     TaskRecord record,
@@ -33,7 +37,9 @@ public record TaskRow(
     int page,
     Waits waits,
     Ties ties,
-    Permit permit) {
+    Permit permit,
+    long requeuedAt,
+    int unreadBytes) {
   /** How long a task keeps the permit of another ledger without getting a worker. */
   static final long UNUSED_PERMIT_MILLIS = 5_000;
 
@@ -108,15 +114,20 @@ public record TaskRow(
    *
    * @param ticket the number of the request to another ledger; 0 if there is none
    * @param at when the task got the permit
+   * @param isShelved see {@link Changes#shelve}
    */
-  public record Permit(long ticket, boolean isHeld, long at) {
-    static final Permit NONE = new Permit(0, false, 0);
+  public record Permit(long ticket, boolean isHeld, long at, boolean isShelved) {
+    static final Permit NONE = new Permit(0, false, 0, false);
+
+    Permit granted(long now) {
+      return new Permit(ticket, true, now, isShelved);
+    }
   }
 
   static TaskRow of(TaskRecord record, long since) {
     TaskSpec spec = record.content().readSpec();
     String kind = Requirement.kindOf(spec.requirement());
-    return new TaskRow(record, spec, kind, since, 0, Waits.NONE, Ties.NONE, Permit.NONE);
+    return new TaskRow(record, spec, kind, since, 0, Waits.NONE, Ties.NONE, Permit.NONE, 0, 0);
   }
 
   public String id() {
@@ -124,19 +135,39 @@ public record TaskRow(
   }
 
   TaskRow with(TaskRecord next) {
-    return new TaskRow(next, spec, kind, since, page, waits, ties, permit);
+    return new TaskRow(next, spec, kind, since, page, waits, ties, permit, requeuedAt, unreadBytes);
   }
 
   TaskRow with(Waits next) {
-    return new TaskRow(record, spec, kind, since, page, next, ties, permit);
+    return new TaskRow(
+        record, spec, kind, since, page, next, ties, permit, requeuedAt, unreadBytes);
   }
 
   TaskRow with(Permit next) {
-    return new TaskRow(record, spec, kind, since, page, waits, ties, next);
+    return new TaskRow(record, spec, kind, since, page, waits, ties, next, requeuedAt, unreadBytes);
   }
 
   TaskRow with(Ties next) {
-    return new TaskRow(record, spec, kind, since, page, waits, next, permit);
+    return new TaskRow(
+        record, spec, kind, since, page, waits, next, permit, requeuedAt, unreadBytes);
+  }
+
+  TaskRow requeued(long now) {
+    return new TaskRow(record, spec, kind, since, page, waits, ties, permit, now, unreadBytes);
+  }
+
+  TaskRow without(int bytes) {
+    return new TaskRow(record, spec, kind, since, page, waits, ties, permit, requeuedAt, bytes);
+  }
+
+  /** Returns the approximate size of the whole task, as a worker gets it. */
+  public int bytes() {
+    return record.bytes() + record.steps().sharedBytes() + unreadBytes;
+  }
+
+  /** Returns the work of a change to the task, see {@link LedgerBounds#lotBytes}. */
+  public int weight() {
+    return LedgerBounds.TOUCH_BYTES + bytes();
   }
 
   TaskRow with(Steps history) {
@@ -177,6 +208,10 @@ public record TaskRow(
     return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner)));
   }
 
+  boolean isChildOf(String parent) {
+    return ties.owner().isPresent() && ties.owner().get().parent().equals(parent);
+  }
+
   /** Returns whether the task is a child that must be cancelled with its parent. */
   public boolean isAbandoned() {
     return ties.owner().isPresent() && ties.owner().get().hasCancelled();
@@ -192,13 +227,23 @@ public record TaskRow(
 
   /** Returns the row of a task that has ended, or is open again. */
   TaskRow moved(TaskRecord next, long now, int nextPage) {
-    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit);
+    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit, 0, unreadBytes);
   }
 
   /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
   TaskRow copy() {
     TaskRecord copy = record.copy();
-    return new TaskRow(copy, copy.content().readSpec(), kind, since, page, waits, ties, permit);
+    return new TaskRow(
+        copy,
+        copy.content().readSpec(),
+        kind,
+        since,
+        page,
+        waits,
+        ties,
+        permit,
+        requeuedAt,
+        unreadBytes);
   }
 
   Table table() {
@@ -252,7 +297,7 @@ public record TaskRow(
       return List.of();
     }
     List<Place> places = new ArrayList<>(2);
-    if (spec.limit().isEmpty() || permit.isHeld()) {
+    if (spec.limit().isEmpty() || permit.isHeld() || permit.isShelved()) {
       turn().ifPresent(places::add);
     }
     if (spec.deadline() != Long.MAX_VALUE) {
@@ -269,6 +314,7 @@ public record TaskRow(
   }
 
   private Place place(Line line, long due) {
-    return new Place(line, new Position(due, record.order(), id(), since, record.bytes()));
+    return new Place(
+        line, new Position(due, record.order(), id(), Math.max(since, requeuedAt), bytes()));
   }
 }

@@ -17,10 +17,14 @@ import java.util.function.Supplier;
 
 /**
  * The binary form of a {@link TaskRow}. A large payload and large steps are a second row, so that
- * lists need not read them.
+ * lists need not read them. The last two parts of the first row are optional: the size of the
+ * second row, which only guides the leader, and the fields of level 2.
  */
 final class TaskRowCodec {
   private static final int MAX_INLINE_BYTES = 1024;
+
+  /** Stands for the size of a second row that release 9199b788 has written. */
+  private static final int UNKNOWN_BYTES = 64 * 1024;
 
   private TaskRowCodec() {}
 
@@ -48,7 +52,14 @@ final class TaskRowCodec {
         row.ties().owner(),
         (it, to) -> to.text(it.parent()).text(it.step()).flag(it.hasCancelled()));
     out.i64(row.permit().ticket()).flag(row.permit().isHeld()).i64(row.permit().at());
-    return out.flag(hasDataRow).flag(steps.unfinishedWait().isPresent()).done();
+    out.flag(hasDataRow).flag(steps.unfinishedWait().isPresent());
+    if (hasDataRow) {
+      out.i32(row.bytes() - head.bytes());
+    }
+    if (row.requeuedAt() != 0 || row.permit().isShelved()) {
+      out.i64(row.requeuedAt()).flag(row.permit().isShelved());
+    }
+    return out.done();
   }
 
   static Bytes dataToBytes(TaskRecord task) {
@@ -75,8 +86,20 @@ final class TaskRowCodec {
                 in.flag(),
                 in.flag(),
                 in.optional(it -> new Owner(it.text(), it.text(), it.flag()))));
-    row = row.with(new Permit(in.i64(), in.flag(), in.i64()));
-    return in.flag() ? row.with(withData(head, in.flag(), data.get())) : row;
+    Permit permit = new Permit(in.i64(), in.flag(), in.i64(), false);
+    boolean hasDataRow = in.flag();
+    boolean stillWaits = in.flag();
+    int dataBytes = hasDataRow && in.hasMore() ? in.i32() : UNKNOWN_BYTES;
+    row =
+        in.hasMore()
+            ? row.requeued(in.i64())
+                .with(new Permit(permit.ticket(), permit.isHeld(), permit.at(), in.flag()))
+            : row.with(permit);
+    if (!hasDataRow) {
+      return row;
+    }
+    Optional<Bytes> second = data.get();
+    return row.with(withData(head, stillWaits, second)).without(second.isEmpty() ? dataBytes : 0);
   }
 
   private static Unfit readUnfit(BinaryReader in) {

@@ -166,12 +166,20 @@ final class TaskTable {
     lines.announce(Optional.empty(), Optional.of(task));
   }
 
-  /** Replaces a task that {@link #find} has returned. */
+  /**
+   * Replaces a task that {@link #find} has returned. A large task goes straight back to its rows if
+   * its second row stays as it is, so that a change to many such tasks takes little heap.
+   */
   void replace(TaskRow before, TaskRow after) {
+    boolean wasInHeap = inHeap.containsKey(before.id());
     Slot slot = takeOut(before);
     slot.row = after;
-    inHeap.put(after.id(), slot);
-    count(after, 1);
+    if (!wasInHeap && !after.record().isHeld() && slot.isDataStored()) {
+      store(slot);
+    } else {
+      inHeap.put(after.id(), slot);
+      count(after, 1);
+    }
     lines.announce(Optional.of(before), Optional.of(after));
   }
 
@@ -204,7 +212,7 @@ final class TaskTable {
   }
 
   private void count(TaskRow task, int sign) {
-    long bytes = (long) sign * task.record().bytes();
+    long bytes = (long) sign * task.bytes();
     if (task.record().isHeld()) {
       heldTasks += sign;
       heldBytes += bytes;

@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
  *
  * <p>A cancelled task ends at once. If its handler has begun with steps, another task takes over
  * the history, and lets the handler clean up. A child is in its parent's ledger, so one change
- * updates both.
+ * updates both. {@link Children} passes a cancel on.
  */
 final class Workflows {
   private static final String CLEANUP_SUFFIX = ":cleanup";
@@ -56,7 +56,7 @@ final class Workflows {
     for (StepCommand command : commands) {
       if (command instanceof StepCommand.Store it) {
         Step step = new Step(it.name(), entry.wall(), it.value(), worker);
-        steps = it.name().equals(StepNames.STATE) ? steps.replacing(step) : steps.with(step);
+        steps = it.name().equals(StepNames.STATE) ? steps.withState(step) : steps.with(step);
       } else if (!steps.has(command.entry())) {
         steps = start(task, steps, command);
       }
@@ -190,27 +190,29 @@ final class Workflows {
         .find(child.id())
         .ifPresent(it -> state.replace(it, it.ownedBy(new Owner(parent, name, false))));
     Steps next = started(steps, name, child);
-    return task.isOpen() ? next : Outcomes.withEnd(next, name, task);
+    return task.isOpen() ? next : Outcomes.withEnd(next, name, task, state.bounds);
   }
 
   /** Tells the parent of a task, and passes a cancel on. Returns the record to keep. */
   TaskRecord ended(TaskRow task, End end) {
-    TaskRecord ended = task.record().ended(end);
+    TaskRecord ended = task.record().ended(end, state.bounds);
     task.ties()
         .owner()
-        .ifPresent(it -> tell(it, ended, steps -> Outcomes.withEnd(steps, it.step(), ended)));
+        .ifPresent(
+            it ->
+                tell(it, ended, steps -> Outcomes.withEnd(steps, it.step(), ended, state.bounds)));
     if (!isStop(end)) {
       return ended;
     }
     Optional<String> cleanup =
         needsCleanup(task) ? Optional.of(cleanUp(task.record())) : Optional.empty();
-    childrenOf(task).forEach(child -> leave(child, cleanup.orElse(task.id())));
+    state.children.stopped(task, cleanup.orElse(task.id()));
     return cleanup
         .map(
             id ->
                 task.record()
                     .stepped(new Step(StepNames.CLEANUP, entry.wall(), Bytes.utf8(id)))
-                    .ended(end))
+                    .ended(end, state.bounds))
         .orElse(ended);
   }
 
@@ -236,48 +238,13 @@ final class Workflows {
                 .find(StepNames.START + owner.step())
                 .filter(it -> Started.Child.of(it).id().equals(child.id()))
                 .isPresent();
+    entry.task = owner.parent();
     state
         .find(owner.parent())
         .filter(hasStarted)
         .filter(it -> !it.record().steps().has(StepNames.FAILED + owner.step()))
         .ifPresent(it -> state.replace(it, it.informed(change, entry.stamp)));
-  }
-
-  /** Returns the children of a task that may not have completed. */
-  private List<Started.Child> childrenOf(TaskRow task) {
-    Steps steps = task.record().steps();
-    List<Started.Child> children = new ArrayList<>();
-    for (Step step : steps.finished()) {
-      if (step.name().startsWith(StepNames.EARLIER)) {
-        children.add(
-            new Started.Child(step.name().substring(StepNames.EARLIER.length()), "", false));
-      } else if (Started.Child.isStoredIn(step) && !steps.has(Started.nameOf(step))) {
-        children.add(Started.Child.of(step));
-      }
-    }
-    // Another task may have got the id of a child that the ledger has forgotten.
-    children.removeIf(it -> !isChildOf(task, it.id()));
-    if (task.record().award().isPresent()) { // only in data format 4 does a handler wait like this
-      task.waits().tasks().forEach(id -> children.add(new Started.Child(id, "", false)));
-    }
-    return children;
-  }
-
-  private boolean isChildOf(TaskRow parent, String id) {
-    Optional<Owner> owner = state.findBrief(id).flatMap(it -> it.ties().owner());
-    return owner.filter(it -> it.parent().equals(parent.id())).isPresent();
-  }
-
-  /** Hands the child of a stopped task over to an heir. The leader cancels it as a chore. */
-  private void leave(Started.Child child, String heir) {
-    state
-        .find(child.id())
-        .ifPresent(
-            task -> {
-              String step = task.ties().owner().map(Owner::step).orElse(StepNames.RUN);
-              boolean isCancelled = task.record().isOpen() && !child.isDetached();
-              state.replace(task, task.ownedBy(new Owner(heir, step, isCancelled)));
-            });
+    entry.task = child.id();
   }
 
   // ---- cleaning up
@@ -317,7 +284,9 @@ final class Workflows {
     history.add(
         (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
     long notBefore = stopped.isHeld() ? entry.steady() + STOP_MILLIS : 0;
-    state.accept(startingAt(task.with(Steps.of(history)), notBefore));
+    TaskRow cleanup = startingAt(task.with(Steps.of(history)), notBefore);
+    state.accept(cleanup);
+    state.shared.acquire(cleanup, state.shared);
     return id;
   }
 
@@ -364,21 +333,20 @@ final class Workflows {
     Steps old = task.record().steps();
     List<Step> kept = new ArrayList<>(Signals.left(old, next.lastTaken()));
     old.finished().stream().filter(it -> isKept(it.name())).forEach(kept::add);
-    childrenOf(task).stream()
-        .filter(it -> !it.isDetached())
-        .map(Started.Child::id)
-        .filter(id -> state.findBrief(id).filter(it -> it.record().isOpen()).isPresent())
-        .forEach(id -> kept.add(new Step(StepNames.EARLIER + id, entry.wall(), Bytes.EMPTY)));
+    kept.addAll(state.children.continued(task));
     TaskRecord fresh =
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), Steps.of(kept));
-    return task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+    TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+    // With its old rank, an endless workflow would come before every later task for ever.
+    return entry.worksInLots() ? continued.requeued(entry.steady()) : continued;
   }
 
   private static boolean isKept(String name) {
     return name.equals(StepNames.STATE)
         || name.startsWith(StepNames.AFTER)
+        || name.startsWith(StepNames.SHARED)
         || name.startsWith(StepNames.ENDED + StepNames.AFTER);
   }
 }

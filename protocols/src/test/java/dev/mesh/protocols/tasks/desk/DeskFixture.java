@@ -15,9 +15,12 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
@@ -45,7 +48,12 @@ final class DeskFixture {
   private static final int MAX_CHECKED = 50;
 
   final MemoryRows disk = new MemoryRows();
-  LedgerState state = new LedgerState(disk);
+  LedgerState state;
+
+  /** The feature level of the next entries. */
+  int level = LedgerBounds.LOTS_LEVEL;
+
+  private final LedgerBounds bounds;
   private final DeskSettings settings;
   private final Map<PeerId, Long> live = new HashMap<>(Map.of(A.peer(), 1L, B.peer(), 1L));
   private final Map<PeerId, Long> stopped = new HashMap<>();
@@ -62,6 +70,12 @@ final class DeskFixture {
   /** The most changes in one entry of the last turn. */
   int largestEntry;
 
+  /** The size of the largest entry so far. */
+  int largestEntryBytes;
+
+  /** A turn ends after so many entries. */
+  int entriesPerTurn = Integer.MAX_VALUE;
+
   /** The latest sessions that the desk has given to its host for a check. */
   Desk.Sessions sessions = new Desk.Sessions(Set.of(), Set.of());
 
@@ -70,7 +84,13 @@ final class DeskFixture {
   }
 
   DeskFixture(DeskSettings settings) {
+    this(settings, LedgerBounds.DEFAULT);
+  }
+
+  DeskFixture(DeskSettings settings, LedgerBounds bounds) {
     this.settings = settings;
+    this.bounds = bounds;
+    this.state = new LedgerState(disk, bounds);
     changeLeader();
   }
 
@@ -92,7 +112,7 @@ final class DeskFixture {
     long reads = disk.reads;
     state.checkInvariants();
     disk.reads = reads;
-    state = new LedgerState(disk);
+    state = new LedgerState(disk, bounds);
     changeLeader();
   }
 
@@ -188,6 +208,34 @@ final class DeskFixture {
   }
 
   // ---- workers
+
+  /** Returns the command that starts a child with a payload of so many bytes. */
+  static StepCommand child(String name, SpecBuilder spec, int bytes) {
+    TaskContent content = TaskContent.of(spec.build(), Bytes.wrap(new byte[bytes]));
+    return new StepCommand.StartChild("child:" + name, "any", false, content, Optional.empty());
+  }
+
+  /** Submits a task, and returns its award to {@link #A}, which must have a free slot. */
+  AwardedTask start(String id) {
+    submit(id);
+    return award(A);
+  }
+
+  void store(AwardedTask run, List<StepCommand> commands) {
+    end(A, run, Outcome.STEP, Bytes.EMPTY, commands.toArray(StepCommand[]::new));
+  }
+
+  /** Returns the history of a run as its handler gets it. */
+  Steps history(AwardedTask run) {
+    List<Step> all = new ArrayList<>(run.steps());
+    for (boolean isCut = run.isCut(); isCut; ) {
+      call(new Call.ReadSteps(++calls, run.id(), run.token(), all.size()));
+      Answer.History page = (Answer.History) answers.get(0);
+      all.addAll(page.steps());
+      isCut = page.isCut();
+    }
+    return Steps.of(all);
+  }
 
   /** Sends an offer with slots and without a queue. */
   void offer(WorkerId worker, int slots) {
@@ -289,14 +337,25 @@ final class DeskFixture {
     answers = new ArrayList<>();
     orders = new HashMap<>();
     largestEntry = 0;
-    for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
-      Bytes verdicts = state.apply(entry.get());
+    for (int left = entriesPerTurn; left > 0; left--) {
+      Optional<Bytes> entry = desk.takeEntry();
+      if (entry.isEmpty()) {
+        break;
+      }
+      largestEntryBytes = Math.max(largestEntryBytes, entry.get().length());
+      Bytes verdicts = state.apply(entry.get(), level, List.of());
       largestEntry = Math.max(largestEntry, verdicts.length());
       if (state.kinds().openTasks() <= MAX_CHECKED) {
         state.checkInvariants();
       }
       desk.committed(verdicts);
     }
+    desk.takeFaults().stream()
+        .findFirst()
+        .ifPresent(
+            fault -> {
+              throw fault;
+            });
     Desk.Output turn = desk.takeOutput();
     turn.answers().values().forEach(answers::addAll);
     orders.putAll(turn.orders());

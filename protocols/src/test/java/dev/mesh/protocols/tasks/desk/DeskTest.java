@@ -21,12 +21,12 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.IdHash;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
-import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -125,7 +125,7 @@ class DeskTest {
 
   @Test
   void refusesToPauseTooManyKinds() {
-    for (int i = 0; i < LedgerState.MAX_PAUSED; i++) {
+    for (int i = 0; i < LedgerBounds.DEFAULT.pausedKinds(); i++) {
       desk.call(new Call.SetPaused(desk.nextCall(), "kind-" + i, true));
     }
     desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
@@ -372,7 +372,7 @@ class DeskTest {
   @Test
   void forgetsTheOldestIdsEarlyIfVeryManyTasksWereDropped() {
     EndedTasks ended = desk.state.ended();
-    for (int i = 0; i < Forgetting.MAX_DROPPED_IDS + 100_000; i++) {
+    for (int i = 0; i < LedgerBounds.DEFAULT.droppedIds() + 100_000; i++) {
       ended.addId(IdHash.of("t" + i), true, desk.now);
       ended.endPageIfFull();
     }

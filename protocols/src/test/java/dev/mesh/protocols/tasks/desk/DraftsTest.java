@@ -6,15 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests when the next entry goes to the log. */
 class DraftsTest {
-  private final Drafts drafts = new Drafts();
+  private final Drafts drafts = new Drafts(new LedgerState(new MemoryRows()));
 
   private void propose() {
-    drafts.latest();
+    drafts.latest(0);
     drafts.take(Stamp.ZERO, LedgerId.ONLY);
   }
 
@@ -29,8 +31,8 @@ class DraftsTest {
   @Test
   void aFullEntryDoesNotWait() {
     propose();
-    drafts.latest().entry.retry("t", 1, "x".repeat(300_000), 0);
-    drafts.latest();
+    drafts.latest(0).entry.retry("t", 1, "x".repeat(300_000), 0);
+    drafts.latest(0);
     assertTrue(drafts.isDue(0));
   }
 
@@ -38,7 +40,7 @@ class DraftsTest {
   void atMostEightEntriesAreUncommitted() {
     IntStream.range(0, 8).forEach(i -> propose());
     assertFalse(drafts.isDue(Long.MAX_VALUE));
-    drafts.committed(Bytes.EMPTY);
+    drafts.committed(Bytes.EMPTY, fault -> {});
     assertTrue(drafts.isDue(Long.MAX_VALUE));
   }
 }

@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
@@ -55,7 +56,7 @@ class StepsTest {
   void theNextPeerGetsTheStepsThatTheLostOneHasFinished() {
     AwardedTask award = start("t");
     desk.end(A, award, Outcome.STEP, Bytes.EMPTY, CHARGED);
-    StepId stored = new StepId(new AwardId("t", award.token()), "charge");
+    StepId stored = new StepId(new AwardId("t", award.token()), "charge", 0);
     assertEquals(List.of(stored), desk.orders.get(A.peer()).stored());
     desk.offer(B, 1);
     desk.die(A);
@@ -124,8 +125,8 @@ class StepsTest {
   void stepsDoNotTakeTheRoomOfSignals() {
     Bytes most = Bytes.wrap(new byte[Steps.MAX_BYTES - 1]);
     Steps full = Steps.NONE.with(new Step("a", 0, most));
-    assertFalse(full.hasRoom(StepNames.Author.HANDLER, 1, 1));
-    assertTrue(full.hasRoom(StepNames.Author.SENDER, 1, 1));
+    assertFalse(full.hasRoom(StepNames.Author.HANDLER, 1, 1, LedgerBounds.DEFAULT));
+    assertTrue(full.hasRoom(StepNames.Author.SENDER, 1, 1, LedgerBounds.DEFAULT));
   }
 
   @Test

@@ -417,24 +417,4 @@ class WorkflowsTest {
     String error = desk.view("t").record().end().orElseThrow().output().asUtf8();
     assertTrue(error.startsWith("the history is full at 'too-much'"), error);
   }
-
-  @Test
-  void aParentWaitsWhileItsChildHasNoRoomOnTheDisk() {
-    DeskFixture small = new DeskFixture();
-    small.offer(A, 1);
-    small.submit("p");
-    TaskContent large = TaskContent.of(spec().build(), Bytes.wrap(new byte[100_000]));
-
-    small.end(
-        A,
-        small.award(A),
-        Outcome.STEP,
-        Bytes.EMPTY,
-        CHARGE,
-        new StepCommand.StartChild("run:1", "work", false, large, Optional.empty()));
-
-    assertTrue(small.view("p").why().orElseThrow().contains("room on the disk"));
-    small.pass(1_000);
-    assertEquals(List.of("charge"), names(small.award(A)));
-  }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -63,9 +64,10 @@ class PageWeightTest {
   @Test
   void aRestoredPageClosesAfterTheSameTask() {
     BufferedRows rows = new BufferedRows(new MemoryRows());
-    EndedTasks running = new EndedTasks(rows, EndedTasks.Bounds.EMPTY);
+    EndedTasks running =
+        new EndedTasks(rows, EndedTasks.Bounds.EMPTY, LedgerBounds.DEFAULT.pageWeight());
     running.add(ended("a", 40_000), "work", 2);
-    EndedTasks restored = new EndedTasks(rows, running.store());
+    EndedTasks restored = new EndedTasks(rows, running.store(), LedgerBounds.DEFAULT.pageWeight());
 
     for (EndedTasks replica : List.of(running, restored)) {
       replica.add(ended("b", 24_951), "work", 2);

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -136,6 +137,14 @@ final class AuctionActor extends BatchingActor {
   }
 
   private void sendOutput(Desk desk) {
+    for (TaskFaultException fault : desk.takeFaults()) {
+      getContext()
+          .getLog()
+          .error(
+              "The program is at fault in ledger {}; its data is sound, and other tasks go on",
+              ledger,
+              fault);
+    }
     Desk.Output output = desk.takeOutput();
     long term = host.term();
     output.orders().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Work(term, it)));

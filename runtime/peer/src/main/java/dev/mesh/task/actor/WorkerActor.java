@@ -108,7 +108,7 @@ final class WorkerActor extends BatchingActor {
       worker
           .receive(message.ledger(), work.orders(), executions::withdraw, now)
           .forEach(executions::stop);
-      work.orders().stored().forEach(executions::stored);
+      worker.takeStored().forEach(executions::stored);
     }
   }
 

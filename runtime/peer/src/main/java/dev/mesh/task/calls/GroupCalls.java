@@ -1,6 +1,7 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.clock.MeshClock;
+import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
@@ -23,6 +24,9 @@ import java.util.function.Function;
 final class GroupCalls {
   /** After the wait is over, a group that seems to have ended gets at most this many rounds. */
   private static final int MAX_LATE_ROUNDS = 3;
+
+  /** How long a cancel waits for its end. HTTP clients give an answer 30 s. */
+  private static final Duration CANCEL_WAIT = Duration.ofSeconds(20);
 
   private final LedgerClient ledgers;
 
@@ -50,9 +54,41 @@ final class GroupCalls {
             });
   }
 
-  /** Cancels the open tasks of a group, and returns the group when they have ended. */
+  /**
+   * Cancels the open tasks of a group. Returns the group when they have ended, or with the counts
+   * so far after {@link #CANCEL_WAIT}.
+   */
   CompletionStage<TaskGroup> cancel(String name) {
-    return askAll(name, number -> new Call.CancelGroup(number, name), Duration.ZERO);
+    return cancel(name, MeshClock.monotonicMillis());
+  }
+
+  /**
+   * Repeats the call, because a ledger answers it within seconds, and level 1 does not store it.
+   */
+  private CompletionStage<TaskGroup> cancel(String name, long startMillis) {
+    return askAll(name, number -> new Call.CancelGroup(number, name), Duration.ZERO)
+        .thenCompose(
+            group ->
+                group.open() == 0
+                        || MeshClock.monotonicMillis() - startMillis >= CANCEL_WAIT.toMillis()
+                    ? CompletableFuture.completedStage(group)
+                    : cancel(name, startMillis)
+                        .exceptionallyCompose(failure -> unlessForgotten(failure, group)));
+  }
+
+  /** A group may be forgotten as soon as it has ended, if ended tasks have little space. */
+  private static CompletionStage<TaskGroup> unlessForgotten(Throwable failure, TaskGroup last) {
+    return Failures.unwrap(failure) instanceof TasksException it
+            && it.code() == TasksException.Code.NOT_FOUND
+        ? CompletableFuture.completedStage(
+            new TaskGroup(
+                last.name(),
+                0,
+                last.completed(),
+                last.failed(),
+                last.cancelled() + last.open(),
+                last.expired()))
+        : CompletableFuture.failedStage(failure);
   }
 
   private CompletionStage<TaskGroup> askAll(String name, Function<Long, Call> make, Duration wait) {

@@ -302,7 +302,24 @@ final class MeshClaims implements StepClaims {
           new TasksException(Code.TOO_LARGE, RunTexts.tooLarge(bytes, maxResult)));
     }
     RunOutput checked = ReportChecks.check(report);
-    Result result = commands.resultOf(Task.checkId(id), token, checked);
+    List<Result> parts = commands.resultOf(Task.checkId(id), token, checked).parts();
+    CompletionStage<?> stored = CompletableFuture.completedStage(null);
+    for (Result part : parts.subList(0, parts.size() - 1)) {
+      stored =
+          stored.thenCompose(
+              any ->
+                  ledgers.call(
+                      ledgers.ledgerOf(id),
+                      number -> new Call.Finish(number, part),
+                      Duration.ZERO));
+    }
+    return stored.thenCompose(any -> finish(parts.get(parts.size() - 1)));
+  }
+
+  private CompletionStage<Optional<TaskView>> finish(Result result) {
+    String id = result.id();
+    long token = result.token();
+    Outcome how = result.outcome();
     Function<Long, Call> finish = number -> new Call.Finish(number, result);
     if (!how.isAnsweredWithTask()) {
       return ledgers

@@ -45,9 +45,6 @@ final class Execution implements RunHost, Runnable {
     }
   }
 
-  /** The commands that the handler waits for the ledger to store. */
-  private record Unstored(String lastEntry, CountDownLatch stored) {}
-
   private final Run run;
   private final TaskHandler handler;
   private final Executions executions;
@@ -68,7 +65,10 @@ final class Execution implements RunHost, Runnable {
 
   private volatile boolean hasLostSlot;
   private volatile long startedAtNanos;
-  private volatile Optional<Unstored> unstored = Optional.empty();
+
+  /** Opens when the ledger has stored the commands that the handler waits for. */
+  private volatile Optional<CountDownLatch> unstored = Optional.empty();
+
   private volatile TaskSpans spans = TaskSpans.NONE;
   private final StringBuilder printed = new StringBuilder(0);
 
@@ -156,7 +156,7 @@ final class Execution implements RunHost, Runnable {
   /** Interrupts the handler, because its result is no longer wanted. */
   void cancel() {
     handlerRun.stop();
-    unstored.ifPresent(it -> it.stored().countDown());
+    stored();
   }
 
   /** Returns the state of the handler; empty if it is not running. */
@@ -173,10 +173,8 @@ final class Execution implements RunHost, Runnable {
   }
 
   /** Lets the handler go on, because the ledger has stored its commands. */
-  void stored(String lastEntry) {
-    unstored
-        .filter(it -> it.lastEntry().equals(lastEntry))
-        .ifPresent(it -> it.stored().countDown());
+  void stored() {
+    unstored.ifPresent(CountDownLatch::countDown);
   }
 
   // ---- for the slots
@@ -235,11 +233,11 @@ final class Execution implements RunHost, Runnable {
   @Override
   public void store(List<StepRequest> requests) throws InterruptedException {
     List<StepCommand> commands = executions.commands().of(id(), requests);
-    Unstored next = new Unstored(commands.get(commands.size() - 1).entry(), new CountDownLatch(1));
+    CountDownLatch next = new CountDownLatch(1);
     unstored = Optional.of(next);
     checkWanted();
     listener.stepped(run.id(), commands);
-    next.stored().await();
+    next.await();
     checkWanted();
   }
 

@@ -140,7 +140,7 @@ public final class Executions implements AutoCloseable {
   public void stored(StepId step) {
     Execution execution = open.get(step.run());
     if (execution != null) {
-      execution.stored(step.name());
+      execution.stored();
     }
   }
 

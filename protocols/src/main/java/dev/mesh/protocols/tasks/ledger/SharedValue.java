@@ -1,0 +1,38 @@
+package dev.mesh.protocols.tasks.ledger;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+
+/**
+ * Stands in a history for the value of an entry that many tasks have, and that is stored once.
+ *
+ * @param entry the name of the entry that the handler gets
+ */
+public record SharedValue(String entry, long checksum, int length) {
+  /** Only a longer value may be shared, so that each one has {@link #hiddenBytes}. */
+  public static final int MIN_BYTES = 32;
+
+  public static boolean isStoredIn(Step step) {
+    return step.name().startsWith(StepNames.SHARED);
+  }
+
+  public static SharedValue of(Step step) {
+    BinaryReader in = new BinaryReader(step.result());
+    return new SharedValue(step.name().substring(StepNames.SHARED.length()), in.i64(), in.i32());
+  }
+
+  /** Returns how many bytes more an entry has for a handler than in the stored history. */
+  static int hiddenBytes(Step step) {
+    if (!isStoredIn(step)) {
+      return 0;
+    }
+    SharedValue value = of(step);
+    return value.entry.length() + value.length - step.bytes();
+  }
+
+  public Step toStep(long at) {
+    return new Step(
+        StepNames.SHARED + entry, at, new BinaryWriter(12).i64(checksum).i32(length).done());
+  }
+}

@@ -1,0 +1,280 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Row;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.state.TaskRow.Owner;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The children of a task that is stopped or starts afresh. The children of a stopped task go to an
+ * heir, which is its clean-up, and the leader cancels the attached ones as a chore.
+ *
+ * <p>A history names the children of the present run. At level 1 it also names those of earlier
+ * runs, and one entry hands them all over. From level 2 on, these are rows. A stopped parent leaves
+ * an estate, which later entries hand over in lots. Any change to a child first {@link #settled
+ * settles} that child, so no rule sees it between its two owners.
+ */
+final class Children {
+  /** The most children of one estate in a turn. */
+  private static final int TURN = 64;
+
+  /**
+   * What an ended task has left.
+   *
+   * @param heir gets the children; empty if the task was not stopped, so that they just go on
+   * @param last the id of the last child that a turn has settled
+   */
+  private record Estate(Optional<String> heir, String last) {
+    Bytes toBytes() {
+      return new BinaryWriter(64).optionalText(heir).text(last).done();
+    }
+
+    static Estate fromBytes(Bytes bytes) {
+      BinaryReader in = new BinaryReader(bytes);
+      return new Estate(in.optionalText(), in.text());
+    }
+  }
+
+  private final LedgerState state;
+  private final BufferedRows rows;
+  private final CurrentEntry entry;
+  private final Rota estates;
+
+  /** False if no child has a row, which spares each child a read when it ends. */
+  private boolean mayHaveRows;
+
+  Children(LedgerState state) {
+    this.state = state;
+    this.rows = state.rows;
+    this.entry = state.entry;
+    this.estates = new Rota(rows, Table.ESTATES);
+    this.mayHaveRows = !rows.first(Table.CHILDREN.key(), 1).isEmpty();
+  }
+
+  private static Key childrenOf(String parent) {
+    return Table.CHILDREN.key().plus(parent);
+  }
+
+  /** Returns the children in a history that may not have completed. */
+  private List<Started.Child> named(TaskRow parent) {
+    Steps steps = parent.record().steps();
+    List<Started.Child> children = new ArrayList<>();
+    for (Step step : steps.finished()) {
+      if (step.name().startsWith(StepNames.EARLIER)) {
+        children.add(
+            new Started.Child(step.name().substring(StepNames.EARLIER.length()), "", false));
+      } else if (Started.Child.isStoredIn(step) && !steps.has(Started.nameOf(step))) {
+        Started.Child child = Started.Child.of(step);
+        // An end without a result is in the history, too. Such a child may be gone, or run again.
+        if (!steps.has(StepNames.ENDED + Started.nameOf(step)) || isChildOf(parent, child.id())) {
+          children.add(child);
+        }
+      }
+    }
+    return children;
+  }
+
+  /** Another task may have got the id of a child that the ledger has forgotten. */
+  private boolean isChildOf(TaskRow parent, String id) {
+    return state.findBrief(id).filter(it -> it.isChildOf(parent.id())).isPresent();
+  }
+
+  /** Only a handler of data format 4 waits for its child like a successor. */
+  private static Stream<Started.Child> awaited(TaskRow parent) {
+    return parent.waits().tasks().stream()
+        .filter(any -> parent.record().award().isPresent())
+        .map(id -> new Started.Child(id, "", false));
+  }
+
+  /** Returns the children as level 1 finds them, which reads each. */
+  private List<Started.Child> checked(TaskRow parent) {
+    return Stream.concat(
+            named(parent).stream().filter(it -> isChildOf(parent, it.id())), awaited(parent))
+        .toList();
+  }
+
+  private void addRow(String parent, Started.Child child) {
+    Key key = childrenOf(parent).endingIn(child.id());
+    rows.put(key, new BinaryWriter(1).flag(child.isDetached()).done());
+    mayHaveRows = true;
+  }
+
+  // ---- the parent
+
+  /** Keeps the attached children of a task that starts afresh. Returns entries for its history. */
+  List<Step> continued(TaskRow parent) {
+    if (entry.worksInLots()) {
+      named(parent).stream().filter(it -> !it.isDetached()).forEach(it -> addRow(parent.id(), it));
+      return List.of();
+    }
+    return checked(parent).stream()
+        .filter(it -> !it.isDetached())
+        .filter(it -> state.findBrief(it.id()).filter(row -> row.record().isOpen()).isPresent())
+        .map(it -> new Step(StepNames.EARLIER + it.id(), entry.wall(), Bytes.EMPTY))
+        .toList();
+  }
+
+  /** Begins to hand the children of a stopped task over. */
+  void stopped(TaskRow parent, String heir) {
+    Consumer<Started.Child> handOver =
+        child -> state.find(child.id()).ifPresent(it -> handOver(it, heir, child.isDetached()));
+    if (!entry.worksInLots()) {
+      checked(parent).forEach(handOver);
+      return;
+    }
+    awaited(parent).forEach(handOver);
+    List<Started.Child> named = named(parent);
+    named.forEach(it -> addRow(parent.id(), it));
+    if (!named.isEmpty() || hasRows(parent)) {
+      estates.put(parent.id(), new Estate(Optional.of(heir), "").toBytes());
+    }
+  }
+
+  private boolean hasRows(TaskRow parent) {
+    return mayHaveRows
+        && parent.ties().isContinued()
+        && !rows.first(childrenOf(parent.id()), 1).isEmpty();
+  }
+
+  /** Lets go of the parent and the children of a task that is gone for good. */
+  void forget(TaskRow task) {
+    if (mayHaveRows) {
+      task.ties()
+          .owner()
+          .map(it -> childrenOf(it.parent()).endingIn(task.id()))
+          .filter(key -> rows.get(key).isPresent())
+          .ifPresent(rows::delete);
+      if (task.ties().isContinued() && !hasEstate(task.id()) && hasRows(task)) {
+        estates.put(task.id(), new Estate(Optional.empty(), "").toBytes());
+      }
+    }
+  }
+
+  boolean hasEstate(String parent) {
+    return estates.get(parent).isPresent();
+  }
+
+  // ---- the child
+
+  /** Returns the task that gets the end of a child, also if the child is not settled yet. */
+  Optional<String> parentOf(TaskRow child) {
+    return child.ties().owner().map(it -> heirOf(it.parent()).orElse(it.parent()));
+  }
+
+  private Optional<String> heirOf(String parent) {
+    return estates.get(parent).map(Estate::fromBytes).flatMap(Estate::heir);
+  }
+
+  /** Returns whether a task must be cancelled with its parent, and is not settled yet. */
+  boolean isUnsettledOrphan(TaskRow task) {
+    return task.ties()
+        .owner()
+        .filter(it -> heirOf(it.parent()).isPresent())
+        .flatMap(it -> rows.get(childrenOf(it.parent()).endingIn(task.id())))
+        .filter(isDetached -> !new BinaryReader(isDetached).flag())
+        .isPresent();
+  }
+
+  /** Hands a task over now if it belongs to an estate, and returns the task as it is then. */
+  TaskRow settled(TaskRow task) {
+    if (estates.isEmpty() || task.ties().owner().isEmpty()) {
+      return task;
+    }
+    String parent = task.ties().owner().get().parent();
+    Key key = childrenOf(parent).endingIn(task.id());
+    Optional<String> heir = heirOf(parent);
+    Optional<Bytes> row = heir.flatMap(any -> rows.get(key));
+    if (row.isEmpty()) {
+      return task;
+    }
+    rows.delete(key);
+    handOver(task, heir.get(), new BinaryReader(row.get()).flag());
+    return settled(state.find(task.id()).orElseThrow()); // the heir may be stopped by now
+  }
+
+  private void handOver(TaskRow child, String heir, boolean isDetached) {
+    String step = child.ties().owner().map(Owner::step).orElse(StepNames.RUN);
+    boolean isCancelled = child.record().isOpen() && !isDetached;
+    state.replace(child, child.ownedBy(new Owner(heir, step, isCancelled)));
+  }
+
+  // ---- work for later entries
+
+  boolean hasWorkLeft() {
+    return !estates.isEmpty();
+  }
+
+  /** Settles children until the lot is used up. */
+  void goOn() {
+    while (!estates.isEmpty() && entry.hasRoomInLot()) {
+      String parent = estates.takeTurn();
+      Estate estate = Estate.fromBytes(estates.get(parent).orElseThrow());
+      Key all = childrenOf(parent);
+      String last = estate.last();
+      Iterator<Row> next =
+          rows.first(all.endingIn(last).next(), all.end(), Math.min(TURN, state.bounds.lot()) + 1)
+              .iterator();
+      for (int i = 0; i < TURN && next.hasNext() && entry.hasRoomInLot(); i++) {
+        Key key = next.next().key();
+        last = key.endingAfter(all, 0);
+        settle(parent, last, key, estate);
+      }
+      if (next.hasNext()) {
+        estates.put(parent, new Estate(estate.heir(), last).toBytes());
+      } else {
+        estates.remove(parent);
+        entry.charge(LedgerBounds.TOUCH_BYTES);
+      }
+    }
+  }
+
+  private void settle(String parent, String id, Key key, Estate estate) {
+    entry.task = id;
+    Optional<TaskRow> child = estate.heir().flatMap(any -> state.find(id));
+    entry.charge(child.map(TaskRow::weight).orElse(LedgerBounds.TOUCH_BYTES));
+    if (child.filter(it -> it.isChildOf(parent)).isPresent()) {
+      settled(child.get());
+    } else {
+      rows.delete(key);
+    }
+  }
+
+  /** Takes over the rows of another ledger's parents that belong here, for a restore. */
+  void copy(Children source, Runnable afterEach) {
+    Key table = Table.CHILDREN.key();
+    source.rows.forEach(
+        table,
+        (key, value) -> {
+          if (entry.ledger.keeps(key.partsAfter(table).text())) {
+            rows.put(key, value);
+            mayHaveRows = true;
+            afterEach.run();
+          }
+        });
+    source.estates.forEach(
+        (parent, estate) -> {
+          if (entry.ledger.keeps(parent)) {
+            estates.put(parent, estate);
+          }
+        });
+  }
+
+  void store() {
+    estates.store();
+  }
+}

@@ -1,0 +1,295 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The tasks that must be told when a task of this ledger ends: the other side of {@link
+ * Dependencies}. An end is news until all watchers have it. An entry tells one lot of them, and
+ * later entries go on.
+ */
+final class Watchers {
+  /** At level 1, so many watchers are told in the change that ends a task. */
+  private static final int FIRST_LOT = 16;
+
+  /** The most watchers of one end in a turn, from level 2 on. */
+  private static final int TURN = 64;
+
+  /**
+   * An end that not all watchers have been told of.
+   *
+   * @param lastTold the id of the last watcher that has been told
+   */
+  private record News(Status end, String lastTold) {
+    Bytes toBytes() {
+      return new BinaryWriter(64).constant(end).text(lastTold).done();
+    }
+
+    static News fromBytes(Bytes bytes) {
+      BinaryReader in = new BinaryReader(bytes);
+      return new News(in.constant(Status.values()), in.text());
+    }
+  }
+
+  private final LedgerState state;
+  private final BufferedRows rows;
+  private final CurrentEntry entry;
+  private final Rota news;
+
+  /** Whether the latest entry could tell nobody, because other ledgers have yet to confirm news. */
+  private boolean isStalled;
+
+  Watchers(LedgerState state) {
+    this.state = state;
+    this.rows = state.rows;
+    this.entry = state.entry;
+    this.news = new Rota(rows, Table.NEWS);
+  }
+
+  static Key of(String task) {
+    return Table.WATCHERS.key().plus(task);
+  }
+
+  private static Key resultKey(String task) {
+    return Table.NEWS_RESULTS.key().endingIn(task);
+  }
+
+  /** Returns the ids of the first tasks that watch a task, in any ledger. */
+  List<String> first(TaskRow task, int limit) {
+    if (!task.isWatched()) {
+      return List.of();
+    }
+    Key all = of(task.id());
+    return rows.first(all, limit).stream().map(it -> it.key().endingAfter(all, 0)).toList();
+  }
+
+  // ---- letters
+
+  void receive(Letter.Watch letter) {
+    entry.task = letter.task();
+    Optional<TaskRow> task = state.tasks.findBrief(letter.task());
+    if (task.isPresent()) {
+      add(letter);
+      if (!task.get().isWatched()) {
+        TaskRow whole = state.tasks.find(letter.task()).orElseThrow();
+        entry.charge(whole.bytes());
+        state.replace(whole, whole.watched());
+      }
+    }
+    if (task.filter(it -> it.record().isOpen()).isEmpty()) {
+      answer(letter, task.isEmpty() && hasCompleted(letter.task()));
+    }
+  }
+
+  private void add(Letter.Watch letter) {
+    Key key = of(letter.task()).endingIn(letter.dependent());
+    if (rows.get(key).isEmpty()) {
+      rows.add(key, Bytes.EMPTY);
+    }
+  }
+
+  private boolean hasCompleted(String id) {
+    return state.ended.hasCompleted(id)
+        || (entry.worksInLots()
+            && newsOf(id).filter(it -> it.end() == Status.COMPLETED).isPresent());
+  }
+
+  /** Tells a task that watches another one only after its end. */
+  private void answer(Letter.Watch letter, boolean completed) {
+    String id = letter.task();
+    Optional<Bytes> result = completed ? resultOf(id) : Optional.empty();
+    Letter.Ended ended = new Letter.Ended(id, letter.dependent(), completed, result);
+    if (!entry.worksInLots() || result.isEmpty()) {
+      state.mail.send(entry.ledger.homeOf(letter.dependent()), ended);
+    } else if (!tellNow(ended)) {
+      add(letter);
+      Optional<News> told = newsOf(id);
+      if (told.isEmpty()) {
+        begin(id, Status.COMPLETED, result);
+      } else if (letter.dependent().compareTo(told.get().lastTold()) <= 0) {
+        news.put(id, new News(Status.COMPLETED, "").toBytes());
+      }
+    }
+  }
+
+  void receive(Letter.Unwatch letter) {
+    rows.delete(of(letter.task()).endingIn(letter.dependent()));
+  }
+
+  /** Returns the result of a completed task, unless it is no longer kept. */
+  private Optional<Bytes> resultOf(String id) {
+    Optional<Bytes> result =
+        (isTelling(id) ? rows.get(resultKey(id)) : Optional.<Bytes>empty())
+            .or(() -> state.ended.find(id).flatMap(TaskRecord::end).flatMap(Watchers::resultOf));
+    // A page has up to its weight, and one more task.
+    entry.charge(state.bounds.pageWeight() / 8 + result.map(Bytes::length).orElse(0));
+    return result;
+  }
+
+  private static Optional<Bytes> resultOf(End end) {
+    return Optional.of(end.output()).filter(any -> end.status() == Status.COMPLETED);
+  }
+
+  // ---- news
+
+  /** Begins to tell the watchers of a task that it has ended. */
+  void ended(TaskRow task, End end) {
+    if (task.isWatched() && entry.worksInLots()) {
+      begin(task.id(), end.status(), resultOf(end));
+    } else if (task.isWatched()) {
+      tell(
+          task.id(),
+          new News(end.status(), ""),
+          resultOf(end),
+          Math.min(FIRST_LOT, state.bounds.lot()));
+    }
+  }
+
+  /** The news keeps its own result, because the page with the task may be dropped meanwhile. */
+  private void begin(String id, Status end, Optional<Bytes> result) {
+    news.put(id, new News(end, "").toBytes());
+    result.ifPresent(it -> rows.add(resultKey(id), it));
+  }
+
+  /** Stops telling of an end, because the id stands for an open task again. */
+  void opened(String id) {
+    // A failure is outdated now. Any other end belongs to an earlier task, and must be told; from
+    // level 2 on, its id stays in use until then.
+    newsOf(id)
+        .ifPresent(
+            it ->
+                tell(id, it, Optional.empty(), it.end() == Status.FAILED ? 0 : Integer.MAX_VALUE));
+  }
+
+  private Optional<News> newsOf(String id) {
+    return news.get(id).map(News::fromBytes);
+  }
+
+  boolean isTelling(String id) {
+    return news.get(id).isPresent();
+  }
+
+  private List<String> next(String id, String lastTold, int limit) {
+    Key all = of(id);
+    return rows.first(all.endingIn(lastTold).next(), all.end(), limit).stream()
+        .map(it -> it.key().endingAfter(all, 0))
+        .toList();
+  }
+
+  /** A watcher of a failed task stays, because that task may be retried. */
+  private void told(String id, String watcher, Status end) {
+    if (end != Status.FAILED) {
+      rows.delete(of(id).endingIn(watcher));
+    }
+  }
+
+  // ---- work for later entries
+
+  boolean hasWorkLeft() {
+    return !news.isEmpty() && !isStalled;
+  }
+
+  /** Returns whether news waits until another ledger has confirmed earlier news. */
+  boolean isStalled() {
+    return !news.isEmpty() && isStalled;
+  }
+
+  /** Tells watchers until the lot is used up, or until no news can go on. */
+  void goOn() {
+    isStalled = true;
+    Set<String> stuck = new HashSet<>();
+    while (!news.isEmpty() && entry.hasRoomInLot()) {
+      String id = news.takeTurn();
+      if (stuck.contains(id)) {
+        return;
+      } else if (takeTurn(id, newsOf(id).orElseThrow())) {
+        isStalled = false;
+        stuck.clear();
+      } else {
+        stuck.add(id);
+      }
+    }
+  }
+
+  /** Tells the next watchers of one end, and returns whether anything has changed. */
+  private boolean takeTurn(String id, News end) {
+    entry.task = id;
+    entry.charge(LedgerBounds.TOUCH_BYTES);
+    int turn = Math.min(TURN, state.bounds.lot());
+    List<String> next = next(id, end.lastTold(), turn + 1);
+    Optional<Bytes> result = end.end() == Status.COMPLETED ? resultOf(id) : Optional.empty();
+    int count = 0;
+    while (count < Math.min(turn, next.size())
+        && (count == 0 || entry.hasRoomInLot())
+        && tellNow(new Letter.Ended(id, next.get(count), end.end() == Status.COMPLETED, result))) {
+      told(id, next.get(count++), end.end());
+    }
+    if (count == next.size()) {
+      news.remove(id);
+      rows.get(resultKey(id)).ifPresent(any -> rows.delete(resultKey(id)));
+    } else if (count > 0) {
+      news.put(id, new News(end.end(), next.get(count - 1)).toBytes());
+    }
+    return count > 0 || next.isEmpty();
+  }
+
+  /** Tells a watcher without queueing a copy of the result here. Returns false if it must wait. */
+  private boolean tellNow(Letter.Ended letter) {
+    int ledger = entry.ledger.homeOf(letter.dependent());
+    if (ledger == entry.ledger.number()) {
+      entry.charge(LedgerBounds.TOUCH_BYTES);
+      state.dependencies.receive(letter);
+      return true;
+    }
+    boolean isSent = state.mail.sendNews(ledger, letter, state.bounds.lotBytes());
+    entry.charge(isSent ? LedgerBounds.TOUCH_BYTES + letter.bytes() : 0);
+    return isSent;
+  }
+
+  // ---- level 1
+
+  /** Does a part of the work that earlier entries have left, as level 1 does. */
+  void goOnAtLevel1() {
+    for (int left = state.bounds.lot(); left > 0 && !news.isEmpty(); ) {
+      String id = news.first();
+      entry.task = id;
+      Optional<Bytes> result = resultOf(id);
+      int weight = 1 + result.map(Bytes::length).orElse(0) / LedgerBounds.TOUCH_BYTES;
+      left -= 1 + weight * tell(id, newsOf(id).orElseThrow(), result, Math.max(1, left / weight));
+    }
+  }
+
+  /** Tells the next watchers of an end, and returns their number. A limit of 0 drops the news. */
+  private int tell(String id, News end, Optional<Bytes> result, int limit) {
+    List<String> next = next(id, end.lastTold(), limit);
+    for (String watcher : next) {
+      state.mail.send(
+          entry.ledger.homeOf(watcher),
+          new Letter.Ended(id, watcher, end.end() == Status.COMPLETED, result));
+      told(id, watcher, end.end());
+    }
+    if (limit > 0 && next.size() == limit) {
+      news.put(id, new News(end.end(), next.get(limit - 1)).toBytes());
+    } else {
+      news.remove(id);
+    }
+    return next.size();
+  }
+
+  void store() {
+    news.store();
+  }
+}
