@@ -59,6 +59,16 @@ class RollingUpgradeTest {
   }
 
   @Test
+  void foundsAMeshAtTheHighestLevelOfItsBuild() {
+    ports.put("a", Ports.free());
+    start("a", "mesh.expect = 1");
+    mesh("a");
+
+    assertEquals(FeatureGate.THIS_BUILD.maxLevel(), gateAt("a").level());
+    assertEquals(0, levelsAt("a").raise().round(), "the level has not had to rise");
+  }
+
+  @Test
   @Timeout(300)
   void raisesTheLevelWhenAllPeersSupportItAndNobodyHoldsIt() {
     MEMBERS.forEach(name -> ports.put(name, Ports.free()));

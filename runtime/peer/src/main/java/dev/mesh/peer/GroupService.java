@@ -244,7 +244,9 @@ final class GroupService {
    */
   private Directory directoryToBalance() {
     Directory known = state.directory();
-    return known.isFounded() ? known : settings.replication().ledgers().applyTo(known);
+    return known.isFounded()
+        ? known
+        : settings.replication().ledgers().applyTo(known.startingAt(gate.build().maxLevel()));
   }
 
   /**
@@ -326,7 +328,10 @@ final class GroupService {
         this::updateDirectory);
   }
 
-  /** Returns the directory with which all founders start. */
+  /**
+   * Returns the directory with which all founders start. It has the lowest feature level, because a
+   * peer that joins an older mesh starts with it, too.
+   */
   private Directory initialDirectory() {
     return InitialDirectory.directory(
             mesh.founders().members(), settings.replication().group().groups())
