@@ -94,13 +94,18 @@ public final class TaskMachine implements StateMachine {
 
   @Override
   public List<Bytes> apply(long index, List<Bytes> commands) {
+    return apply(index, 1, commands);
+  }
+
+  @Override
+  public List<Bytes> apply(long index, int level, List<Bytes> commands) {
     checkFollows(index);
     if (state.checkpointUrgency() >= 1) {
       requestSnapshot(false);
     }
     broken = true;
     List<Bytes> verdicts = new ArrayList<>(commands.size());
-    commands.forEach(entry -> verdicts.add(state.apply(entry)));
+    commands.forEach(entry -> verdicts.add(state.apply(entry, level, List.of())));
     broken = false;
     advance(index);
     return verdicts;
