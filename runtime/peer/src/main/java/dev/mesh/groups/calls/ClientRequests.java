@@ -112,7 +112,11 @@ public final class ClientRequests {
 
   /** Adds a command of the leader service. */
   public void gather(Bytes command, LeaderService.Proposal proposal) {
-    gather(command, new Service(proposal));
+    if (command.length() > GroupSettings.MAX_COMMAND_BYTES) {
+      proposal.tooLarge(command.length(), GroupSettings.MAX_COMMAND_BYTES);
+    } else {
+      gather(command, new Service(proposal));
+    }
   }
 
   private void gather(Bytes command, Caller caller) {
@@ -198,7 +202,7 @@ public final class ClientRequests {
       return;
     }
     List<Caller> refusedCallers = proposing.remove(refused.id());
-    proposals(refusedCallers).forEach(LeaderService.Proposal::refused);
+    proposals(refusedCallers).forEach(it -> it.refused(refused.why()));
     for (LocalCall call : replyToRemote(refusedCallers, ids -> refusal(ids, refused, isLeader))) {
       if (isLeader) {
         local.refuse(call, refused.why());

@@ -12,8 +12,8 @@ public interface LeaderService {
   @FunctionalInterface
   interface Log {
     /**
-     * Proposes a command. Wait for {@link Proposal#accepted} or {@link Proposal#refused} before the
-     * next proposal.
+     * Proposes a command. Wait for {@link Proposal#accepted}, {@link Proposal#refused} or {@link
+     * Proposal#tooLarge} before the next proposal.
      */
     void propose(Bytes command, Proposal proposal);
   }
@@ -30,7 +30,13 @@ public interface LeaderService {
     void accepted();
 
     /** Called when the replica has no room for the command now. The command was dropped. */
-    void refused();
+    void refused(String why);
+
+    /**
+     * Called, before {@link Log#propose} returns, for a command that no entry can ever take. The
+     * command was dropped, and must not be proposed again.
+     */
+    void tooLarge(int bytes, int maxBytes);
 
     /** Called with the state machine's answer when the command was applied. */
     void applied(Bytes answer);

@@ -1,6 +1,7 @@
 package dev.mesh.task.actor;
 
 import dev.mesh.groups.calls.LeaderService;
+import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.RandomSource;
@@ -13,6 +14,9 @@ import dev.mesh.protocols.tasks.ledger.LedgerId;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Connects the {@link Desk} of an {@link AuctionActor} to this peer's replica of the ledger:
@@ -21,6 +25,11 @@ import java.util.concurrent.CompletionStage;
  * because both actors run on the event loop.
  */
 final class DeskHost implements LeaderService {
+  private static final Logger LOG = LoggerFactory.getLogger(DeskHost.class);
+
+  /** The time without a desk after a too large entry, because the next desk may make it again. */
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final TaskMachine machine;
   private final DeskSettings settings;
   private final RandomSource random = new SplittableRandom()::nextInt;
@@ -33,6 +42,7 @@ final class DeskHost implements LeaderService {
   private long term;
   private boolean hadDesk;
   private boolean proposing;
+  private boolean paused;
 
   /** The entries of this term that are proposed, and neither applied nor refused yet. */
   private int unsettled;
@@ -79,7 +89,7 @@ final class DeskHost implements LeaderService {
    * Returns whether the replica leads without a desk, and has applied all entries of older desks.
    */
   boolean needsDesk() {
-    return log.isPresent() && desk.isEmpty() && unsettled == 0;
+    return log.isPresent() && desk.isEmpty() && unsettled == 0 && !paused;
   }
 
   /** Returns whether there was a desk in this term. */
@@ -154,7 +164,7 @@ final class DeskHost implements LeaderService {
 
     /** Keeps the refused entry, to propose it again in the next turn of the auction. */
     @Override
-    public void refused() {
+    public void refused(String why) {
       settle();
       if (isCurrent()) {
         proposing = false;
@@ -162,6 +172,20 @@ final class DeskHost implements LeaderService {
       } else {
         wake.run();
       }
+    }
+
+    /** Drops the desk, whose later entries build on this one. */
+    @Override
+    public void tooLarge(int bytes, int maxBytes) {
+      LOG.error(
+          "The leader of a ledger has made an entry of {} bytes, and the log takes at most {}. The"
+              + " program is at fault, and no data is lost; the leader starts again from the stored tasks",
+          bytes,
+          maxBytes);
+      settle();
+      closeDesk();
+      paused = true;
+      EventLoop.current().schedule(DeskHost.this::endPause, PAUSE_NANOS);
     }
 
     @Override
@@ -172,6 +196,11 @@ final class DeskHost implements LeaderService {
       }
       wake.run();
     }
+  }
+
+  private void endPause() {
+    paused = false;
+    wake.run();
   }
 
   void updateFreeDisk() {
