@@ -1,5 +1,7 @@
 package dev.mesh.protocols.tasks.ledger;
 
+import dev.mesh.protocols.directory.Build;
+
 /**
  * The bounds of a ledger. They are constants of the protocol, so all replicas must have the same
  * ones: peers use {@link #DEFAULT}, and simulations set them low in order to meet them often.
@@ -34,7 +36,7 @@ public record LedgerBounds(
     int pageWeight,
     int droppedIds) {
   /** The feature level from which replicas do all work that grows with a fan-out in lots. */
-  public static final int LOTS_LEVEL = 2;
+  public static final int LOTS_LEVEL = Build.LEVEL_2;
 
   /** Touching a task counts as much work as reading and writing this many of its bytes. */
   public static final int TOUCH_BYTES = 4 * 1024;
