@@ -147,7 +147,11 @@ public interface Tasks extends HandlerRegistry {
    */
   CompletionStage<TaskGroup> awaitGroup(String name, Duration wait);
 
-  /** Cancels the tasks of a group that have not ended, like {@link #cancel}. */
+  /**
+   * Cancels the tasks of a group that have not ended, like {@link #cancel}. Returns the group when
+   * they have ended, or after 20 s with the counts so far; the cancel then goes on, see {@link
+   * #awaitGroup}.
+   */
   CompletionStage<TaskGroup> cancelGroup(String name);
 
   /**

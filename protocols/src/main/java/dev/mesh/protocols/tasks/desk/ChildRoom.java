@@ -76,7 +76,8 @@ final class ChildRoom {
   }
 
   private static long bytesOf(StepCommand.StartChild child) {
-    return child.bytes() + child.notification().map(it -> TaskRecord.bytes("", it)).orElse(0);
+    return (long) child.bytes()
+        + child.notification().map(it -> TaskRecord.bytes("", it)).orElse(0);
   }
 
   private boolean hasRoom(TaskRow parent, StepCommand.StartChild child) {

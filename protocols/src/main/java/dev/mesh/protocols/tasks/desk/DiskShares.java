@@ -101,14 +101,14 @@ final class DiskShares {
     excessAt = kinds.total(Counter.OPEN_BYTES);
     excess.clear();
     allExcess = 0;
-    if (excessAt <= share(capacity, 0)) {
+    if (excessAt <= share((double) capacity, 0)) {
       return;
     }
     Comparator<String> bySize = Comparator.comparingLong(it -> kinds.get(it, Counter.OPEN_BYTES));
     long counted = 0;
     for (String kind : kinds.names().stream().sorted(bySize.reversed()).toList()) {
       long bytes = kinds.get(kind, Counter.OPEN_BYTES);
-      long within = Math.min(bytes, (long) share(capacity, counted));
+      long within = Math.min(bytes, (long) share((double) capacity, counted));
       counted += within;
       if (within < bytes) {
         excess.put(kind, bytes - within);
@@ -119,6 +119,7 @@ final class DiskShares {
 
   /** Returns how much of its share a kind takes, from 0 to 1. */
   double usedShare(String kind) {
-    return Math.min(1, (double) used(kind) / Math.max(1, share(capacity, countedOfOthers(kind))));
+    return Math.min(
+        1, (double) used(kind) / Math.max(1, share((double) capacity, countedOfOthers(kind))));
   }
 }

@@ -73,12 +73,31 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
   static StepList of(List<Step> steps) {
     if (steps instanceof StepList same) {
       return same;
+    } else if (steps.isEmpty()) {
+      return EMPTY;
     }
-    StepList all = EMPTY;
-    for (Step step : steps) {
-      all = all.plus(step);
+    Step[] items = steps.toArray(new Step[steps.size() + steps.size() / 8 + 2]);
+    int[] totals = EMPTY.totals.clone();
+    steps.forEach(step -> count(step, totals));
+    Map<String, Integer> index = steps.size() > SHORT ? indexOf(items, steps.size()) : Map.of();
+    return new StepList(items, steps.size(), index, totals, new Timers(0, 0), Replaced.NONE)
+        .withoutEndedTimers();
+  }
+
+  private static Map<String, Integer> indexOf(Step[] items, int size) {
+    Map<String, Integer> positions = new HashMap<>(2 * size);
+    for (int i = 0; i < size; i++) {
+      positions.put(items[i].name(), i);
     }
-    return all.size == 0 ? all : all.withoutEndedTimers();
+    return Collections.synchronizedMap(positions);
+  }
+
+  private static void count(Step step, int[] totals) {
+    int author = StepNames.authorOf(step.name()).ordinal();
+    totals[author]++;
+    totals[BYTES + author] += step.bytes();
+    totals[SHOWN] += StepNames.isShown(step.name()) ? 1 : 0;
+    totals[HIDDEN_BYTES] += SharedValue.hiddenBytes(step);
   }
 
   @Override
@@ -113,19 +132,13 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
     }
     longer[size] = step;
     Map<String, Integer> positions = index;
-    if (size >= SHORT) {
-      int first = isLongest && size > SHORT ? size : 0;
-      positions = first == 0 ? Collections.synchronizedMap(new HashMap<>()) : index;
-      for (int i = first; i <= size; i++) {
-        positions.put(longer[i].name(), i);
-      }
+    if (size > SHORT && isLongest) {
+      positions.put(step.name(), size);
+    } else if (size >= SHORT) {
+      positions = indexOf(longer, size + 1);
     }
     int[] sums = totals.clone();
-    int author = StepNames.authorOf(step.name()).ordinal();
-    sums[author]++;
-    sums[BYTES + author] += step.bytes();
-    sums[SHOWN] += StepNames.isShown(step.name()) ? 1 : 0;
-    sums[HIDDEN_BYTES] += SharedValue.hiddenBytes(step);
+    count(step, sums);
     Timers running =
         Started.Timer.isStoredIn(step)
             ? new Timers(

@@ -85,10 +85,10 @@ public final class StepNames {
   private StepNames() {}
 
   public static Author authorOf(String name) {
-    if (isStoredByHandler(name) || name.startsWith(START)) {
-      return Author.HANDLER;
+    if (name.startsWith(SIGNAL) || name.startsWith(SENT)) {
+      return Author.SENDER;
     }
-    return name.startsWith(SIGNAL) || name.startsWith(SENT) ? Author.SENDER : Author.LEDGER;
+    return name.startsWith(START) || isStoredByHandler(name) ? Author.HANDLER : Author.LEDGER;
   }
 
   /** Returns whether a handler may store an entry with this name and any value. */
@@ -113,7 +113,10 @@ public final class StepNames {
 
   /** Returns whether users see the entry among the steps of a task. */
   static boolean isShown(String name) {
-    return !startsWithAny(name, HIDDEN);
+    return name.indexOf(':') < 0
+        || name.startsWith(SIGNAL)
+        || name.startsWith(SENT)
+        || !startsWithAny(name, HIDDEN);
   }
 
   /** Returns the entry of a signal; {@code number} counts the signals of that name from 1. */

@@ -299,8 +299,12 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return withPreviews(LedgerBounds.DEFAULT);
   }
 
-  /** Works like {@link #withPreviews()}, in a time that does not grow with the omitted entries. */
   public Steps withPreviews(LedgerBounds bounds) {
+    return finished.isEmpty() ? this : new Steps(previews(bounds), awaits, until);
+  }
+
+  /** Returns the previews alone, in a time that does not grow with the omitted entries. */
+  public List<Step> previews(LedgerBounds bounds) {
     int shown = list().shown();
     int kept = shown > bounds.previews() ? bounds.previews() - 2 : shown;
     int bytes = Math.min(PREVIEW_BYTES, bounds.previewBytes() / Math.max(1, kept));
@@ -316,7 +320,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     if (kept < shown) {
       addOmitted(previews, first, shown - kept);
     }
-    return finished.isEmpty() ? this : new Steps(List.copyOf(previews), awaits, until);
+    return List.copyOf(previews);
   }
 
   /** Puts the mark for the entries before a position in front of the previews. */

@@ -6,14 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
@@ -38,7 +42,7 @@ class RedistributionTest {
   private void apply(Consumer<LedgerEntry> changes) {
     LedgerEntry entry = new LedgerEntry(0);
     changes.accept(entry);
-    old.apply(entry.toBytes(NOW, LedgerId.ONLY));
+    old.apply(entry.toBytes(NOW, LedgerId.ONLY), LedgerBounds.LOTS_LEVEL, List.of());
   }
 
   private void submit(String id, List<String> after, Optional<Limit> limit) {
@@ -106,5 +110,35 @@ class RedistributionTest {
     assertTrue(back.isKnown("dropped"));
     assertEquals(List.of("mail"), back.paused());
     assertEquals(1_000, back.token);
+  }
+
+  @Test
+  void sharedResultsEarlierChildrenAndCancelsSurvive() {
+    Bytes result = Bytes.wrap(new byte[10_000]);
+    List.of("first", "parent").forEach(id -> submit(id, List.of(), Optional.empty()));
+    submit("next", List.of("first"), Optional.empty());
+    TaskContent child = old.find("first").orElseThrow().record().content();
+    apply(
+        entry -> {
+          entry.end("first", 0, new End(Status.COMPLETED, result, 0, NOW.wall()));
+          entry.award("parent", WORKER);
+          entry.record(
+              "parent",
+              1,
+              List.of(
+                  new StepCommand.StartChild("child:c", "work", false, child, Optional.empty())));
+          entry.continueAsNew("parent", 1, new Continuation(Bytes.EMPTY, List.of()));
+          entry.cancelGroup("g");
+        });
+
+    LedgerState back = copy(copy(List.of(old), 3), 1).get(0);
+    LedgerEntry cancel = new LedgerEntry(0);
+    cancel.end("parent", 0, new End(Status.CANCELLED, Bytes.EMPTY, 0, NOW.wall()));
+    back.apply(cancel.toBytes(back.stamp(), LedgerId.ONLY));
+
+    TaskRecord next = back.openTask("next").orElseThrow();
+    assertEquals(result, back.forHandler(next, next.steps().finished()).get(0).result());
+    assertTrue(back.find("parent:c").orElseThrow().isAbandoned());
+    assertEquals(List.of("g"), back.cancelledGroups());
   }
 }

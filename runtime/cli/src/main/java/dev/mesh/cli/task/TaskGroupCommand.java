@@ -48,15 +48,29 @@ public final class TaskGroupCommand implements Callable<Integer> {
   public Integer call() {
     String path = "/v1/groups/" + Urls.encode(name);
     MeshClient client = mesh.client();
-    JsonNode group = cancel ? client.delete(path) : client.get(path);
-    if (wait != null && group.path("open").asInt() > 0) {
-      group = WaitForEnd.poll(client, path, wait, answer -> answer.path("open").asInt() == 0);
+    JsonNode group = cancel ? cancelAll(client, path) : client.get(path);
+    if (wait != null && openOf(group) > 0) {
+      group = WaitForEnd.poll(client, path, wait, answer -> openOf(answer) == 0);
     }
     mesh.print(group, text(group));
-    if (group.path("open").asInt() > 0) {
+    if (openOf(group) > 0) {
       return wait == null ? ExitCode.DONE : ExitCode.TIMED_OUT;
     }
     return isCompleted(group) || cancel ? ExitCode.DONE : ExitCode.SOME_FAILED;
+  }
+
+  /** Repeats a cancel as long as it gets on, because a peer answers before a large one is over. */
+  private static JsonNode cancelAll(MeshClient client, String path) {
+    JsonNode group = client.delete(path);
+    for (int before = Integer.MAX_VALUE; openOf(group) > 0 && openOf(group) < before; ) {
+      before = openOf(group);
+      group = client.delete(path);
+    }
+    return group;
+  }
+
+  private static int openOf(JsonNode group) {
+    return group.path("open").asInt();
   }
 
   private static boolean isCompleted(JsonNode group) {

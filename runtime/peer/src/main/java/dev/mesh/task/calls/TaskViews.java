@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -143,7 +144,7 @@ public final class TaskViews {
   private static List<TaskView.Step> stepsOf(TaskRecord task) {
     return task.steps().finished().isEmpty()
         ? List.of()
-        : task.steps().withPreviews().finished().stream()
+        : task.steps().previews(LedgerBounds.DEFAULT).stream()
             .filter(it -> !it.name().startsWith(StepNames.SENT))
             .map(TaskViews::step)
             .toList();
