@@ -3,6 +3,12 @@
 groups:
   - name: mesh-work
     rules:
+      - alert: MeshLedgerStalled
+        expr: max by (job, subject) (mesh_alert{type="stalled-ledger"})
+        labels: { severity: critical }
+        annotations:
+          summary: "Ledger {{ $labels.subject }} makes no progress, so its tasks stand still."
+          description: "`mesh status` has the cause and the remedy. Keep all data folders."
       - alert: MeshKindUnhandled
         expr: max by (job, subject) (mesh_alert{type="unhandled"})
         for: 2m

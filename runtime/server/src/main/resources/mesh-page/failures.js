@@ -14,6 +14,7 @@ const folded = (label, items) => items.length > 0 && el('details.folded', el('su
 
 /** The tone and the words of each type of alerts, and the link to its subject. */
 const TYPES = {
+  'stalled-ledger': { tone: 'bad', topic: 'stalled ledgers' },
   'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'backlog': { tone: 'warn', topic: 'backlogs', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'late-schedule': { tone: 'warn', topic: 'late schedules', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },

@@ -39,7 +39,7 @@ function verdict(status) {
     el('div.card.verdict',
       el('p.large', headline(status)),
       el('p', status.safeToStopOne ? 'It is safe to stop one peer.' : `Do not stop a peer: ${status.notSafeBecause}.`)),
-    status.problems.map(finding('bad')),
+    status.problems.filter(it => !status.alerts?.some(alert => alert.what === it.what)).map(finding('bad')),
     alerts(status),
     status.warnings.map(finding('warn')),
   ];

@@ -6,11 +6,17 @@ import java.nio.channels.UnresolvedAddressException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 
 /** Finds the real cause of a failed future, and describes failures in plain words. */
 public final class Failures {
+  /** Ends a search in causes that form a cycle. */
+  private static final int MAX_CAUSES = 100;
+
   private Failures() {}
 
   /**
@@ -24,6 +30,15 @@ public final class Failures {
       cause = cause.getCause();
     }
     return cause;
+  }
+
+  /** Returns the first exception of a type among a failure and its causes. */
+  public static <T extends Throwable> Optional<T> find(Throwable failure, Class<T> type) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .filter(type::isInstance)
+        .map(type::cast)
+        .findFirst();
   }
 
   /** Explains a failure without the names of Java classes: one sentence without a full stop. */

@@ -25,9 +25,9 @@ import java.util.concurrent.CompletionStage;
  * constant, or bytes after the last field) throws {@link UnreadableCommandException} or {@link
  * MalformedException}. It never answers such a command, because a replica of another build may
  * apply the command. A command that is readable but wrong gets a refusal, so that no client can
- * stop a group. A machine that cannot store its changes throws {@link IllegalStateException}. After
- * any exception, the machine applies and stores nothing more, and the replica must stop; the next
- * start of the process opens a new machine.
+ * stop a group. A machine that cannot store its changes throws {@link IllegalStateException}. Any
+ * other exception of {@link #apply} is a fault of the program, see {@link RuleFaultException}.
+ * After any exception, the machine applies and stores nothing more, and the replica must stop.
  */
 public interface StateMachine {
   /**

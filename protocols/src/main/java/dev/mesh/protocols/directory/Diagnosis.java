@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The health of a mesh, as {@code mesh status} shows it: what is wrong, what to do about it, and
@@ -26,13 +27,15 @@ import java.util.stream.Collectors;
  * @param stopRisk why stopping one more peer could interrupt the mesh; empty if any peer may be
  *     stopped
  * @param shards for each peer that has answered, the number of its shards by type
+ * @param stalls those problems that keep a ledger from making progress, by the ledger's number
  */
 public record Diagnosis(
     Status status,
     List<Finding> problems,
     List<Finding> warnings,
     Optional<String> stopRisk,
-    Map<PeerId, Map<String, Integer>> shards) {
+    Map<PeerId, Map<String, Integer>> shards,
+    Map<Integer, Finding> stalls) {
   /** The maximum number of groups that a finding lists. */
   private static final int MAX_LISTED = 5;
 
@@ -40,6 +43,17 @@ public record Diagnosis(
     problems = List.copyOf(problems);
     warnings = List.copyOf(warnings);
     shards = Map.copyOf(shards);
+    stalls = Map.copyOf(stalls);
+  }
+
+  /** Creates the diagnosis of a mesh whose ledgers make progress. */
+  public Diagnosis(
+      Status status,
+      List<Finding> problems,
+      List<Finding> warnings,
+      Optional<String> stopRisk,
+      Map<PeerId, Map<String, Integer>> shards) {
+    this(status, problems, warnings, stopRisk, shards, Map.of());
   }
 
   /** The overall state. */
@@ -78,13 +92,16 @@ public record Diagnosis(
    *
    * @param upToDate the voters that answer and have all, or nearly all, of the leader's log
    * @param unreadable the voters whose replicas are damaged and do not take part in the group
+   * @param hasStoppedReplica whether a replica with sound data has stopped. The caller reports
+   *     that, in place of a missing leader or copy
    */
   public record GroupCheck(
       GroupId group,
       Optional<PeerId> leader,
       Set<PeerId> voters,
       Set<PeerId> upToDate,
-      Set<PeerId> unreadable) {
+      Set<PeerId> unreadable,
+      boolean hasStoppedReplica) {
     public GroupCheck {
       voters = Set.copyOf(voters);
       upToDate = Set.copyOf(upToDate);
@@ -132,7 +149,21 @@ public record Diagnosis(
   public Diagnosis with(List<Finding> moreWarnings) {
     List<Finding> all = new ArrayList<>(warnings);
     all.addAll(moreWarnings);
-    return new Diagnosis(status, problems, all, stopRisk, shards);
+    return new Diagnosis(status, problems, all, stopRisk, shards, stalls);
+  }
+
+  /**
+   * Returns the same diagnosis with problems that come first, because they may cause the others.
+   */
+  public Diagnosis withCauses(List<Finding> causes, Map<Integer, Finding> ledgerStalls) {
+    List<Finding> all =
+        Stream.of(causes, new TreeMap<>(ledgerStalls).values(), problems)
+            .flatMap(Collection::stream)
+            .distinct()
+            .toList();
+    boolean isDegraded = status == Status.HEALTHY && !all.isEmpty();
+    return new Diagnosis(
+        isDegraded ? Status.DEGRADED : status, all, warnings, stopRisk, shards, ledgerStalls);
   }
 
   private static List<Finding> peerProblems(
@@ -194,8 +225,11 @@ public record Diagnosis(
     if (!damaged.isEmpty()) {
       problems.add(damageProblem(damaged));
     }
+    List<GroupCheck> unexplained = groups.stream().filter(it -> !it.hasStoppedReplica()).toList();
     List<GroupCheck> leaderless =
-        groups.stream().filter(it -> it.leader().isEmpty() && !it.cannotRepairItself()).toList();
+        unexplained.stream()
+            .filter(it -> it.leader().isEmpty() && !it.cannotRepairItself())
+            .toList();
     if (!leaderless.isEmpty()) {
       problems.add(
           new Finding(
@@ -208,7 +242,7 @@ public record Diagnosis(
     }
     int peers = directory.ringZones().size();
     List<GroupCheck> incomplete =
-        groups.stream()
+        unexplained.stream()
             .filter(
                 it ->
                     it.leader().isPresent()

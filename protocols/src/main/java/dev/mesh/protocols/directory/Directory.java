@@ -27,6 +27,7 @@ import java.util.TreeMap;
  * @param groups all groups by number
  * @param levels the feature level of the mesh, and the builds of the registered peers
  * @param ledgerReplicas the number of replicas of each task ledger, if the mesh has enough peers
+ * @param discards the latest tasks that operators have taken out of ledgers, oldest first
  */
 public record Directory(
     long version,
@@ -34,7 +35,8 @@ public record Directory(
     SortedMap<PeerId, PeerEntry> peers,
     SortedMap<GroupId, GroupEntry> groups,
     FeatureLevels levels,
-    int ledgerReplicas) {
+    int ledgerReplicas,
+    List<Discard> discards) {
   /** The directory before the mesh is founded. */
   public static final Directory EMPTY =
       new Directory(0, 0, Collections.emptySortedMap(), Collections.emptySortedMap());
@@ -42,6 +44,18 @@ public record Directory(
   public Directory {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
+    discards = List.copyOf(discards);
+  }
+
+  /** Creates a directory without discards. */
+  public Directory(
+      long version,
+      int slicedGroups,
+      SortedMap<PeerId, PeerEntry> peers,
+      SortedMap<GroupId, GroupEntry> groups,
+      FeatureLevels levels,
+      int ledgerReplicas) {
+    this(version, slicedGroups, peers, groups, levels, ledgerReplicas, List.of());
   }
 
   /** Creates a directory whose ledgers have as many replicas as the other groups. */
@@ -184,7 +198,18 @@ public record Directory(
       SortedMap<PeerId, PeerEntry> newPeers,
       SortedMap<GroupId, GroupEntry> newGroups,
       FeatureLevels newLevels) {
-    return new Directory(version + 1, slicedGroups, newPeers, newGroups, newLevels, ledgerReplicas);
+    return new Directory(
+        version + 1, slicedGroups, newPeers, newGroups, newLevels, ledgerReplicas, discards);
+  }
+
+  /** Returns the next version of this directory, with these discards. */
+  public Directory next(List<Discard> newDiscards) {
+    return new Directory(
+        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, newDiscards);
+  }
+
+  public List<Discard> discardsOf(GroupId ledger) {
+    return discards.stream().filter(it -> it.ledger().equals(ledger)).toList();
   }
 
   /** Returns this directory for a mesh that is founded or restored at a feature level. */
@@ -230,7 +255,7 @@ public record Directory(
               isEmpty ? Membership.of(group.members().voters()) : members,
               group.membersIndex());
         });
-    return new Directory(version, slicedGroups, left, held, levels, ledgerReplicas);
+    return new Directory(version, slicedGroups, left, held, levels, ledgerReplicas, discards);
   }
 
   /**

@@ -10,14 +10,16 @@ import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
 import dev.mesh.protocols.raft.log.Membership;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
  * Reads and writes the binary form of a {@link Directory}: the format version (1 byte), the fields
  * in order, and for peers and groups a count followed by the entries in the order of their keys.
- * The feature levels and the replicas of a ledger come last, and are left out from the end while
- * they have their usual values.
+ * The feature levels, the replicas of a ledger and the discards come last, and are left out from
+ * the end while they have their usual values.
  */
 final class DirectoryCodec {
   private static final int FORMAT = 1;
@@ -36,12 +38,17 @@ final class DirectoryCodec {
     directory.peers().forEach((id, peer) -> write(id, peer, out));
     out.i32(directory.groups().size());
     directory.groups().forEach((id, group) -> write(id, group, out));
-    boolean hasSmallLedgers = directory.ledgerReplicas() != ReplicaPlacement.FULL;
-    if (hasSmallLedgers || !directory.levels().equals(FeatureLevels.BASE)) {
+    boolean hasDiscards = !directory.discards().isEmpty();
+    boolean hasReplicas = hasDiscards || directory.ledgerReplicas() != ReplicaPlacement.FULL;
+    if (hasReplicas || !directory.levels().equals(FeatureLevels.BASE)) {
       directory.levels().writeTo(out);
     }
-    if (hasSmallLedgers) {
+    if (hasReplicas) {
       out.u8(directory.ledgerReplicas());
+    }
+    if (hasDiscards) {
+      out.i32(directory.discards().size());
+      directory.discards().forEach(it -> it.writeTo(out));
     }
     return out.done();
   }
@@ -73,7 +80,14 @@ final class DirectoryCodec {
     }
     try {
       Directory directory =
-          new Directory(in.i64(), in.i32(), peers(in), groups(in), levels(in), ledgerReplicas(in));
+          new Directory(
+              in.i64(),
+              in.i32(),
+              peers(in),
+              groups(in),
+              levels(in),
+              ledgerReplicas(in),
+              discards(in));
       in.end();
       return directory;
     } catch (IllegalArgumentException e) {
@@ -116,6 +130,14 @@ final class DirectoryCodec {
       throw new MalformedException("the directory has ledgers of %d replicas".formatted(replicas));
     }
     return replicas;
+  }
+
+  private static List<Discard> discards(BinaryReader in) {
+    List<Discard> discards = new ArrayList<>();
+    for (int left = in.hasMore() ? in.count() : 0; left > 0; left--) {
+      discards.add(Discard.readFrom(in));
+    }
+    return discards;
   }
 
   private static FeatureLevels levels(BinaryReader in) {

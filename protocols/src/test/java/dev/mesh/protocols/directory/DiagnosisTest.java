@@ -47,8 +47,8 @@ class DiagnosisTest {
         directory,
         checks,
         List.of(
-            new GroupCheck(GroupId.META, Optional.of(A), voters, upToDate, Set.of()),
-            new GroupCheck(ONE, leader, voters, upToDate, unreadable)));
+            new GroupCheck(GroupId.META, Optional.of(A), voters, upToDate, Set.of(), false),
+            new GroupCheck(ONE, leader, voters, upToDate, unreadable, false)));
   }
 
   private static String text(List<Finding> findings) {

@@ -16,6 +16,7 @@ import dev.mesh.cli.coordination.VoteCommand;
 import dev.mesh.cli.demo.DemoCommand;
 import dev.mesh.cli.migrate.MigrateCommand;
 import dev.mesh.cli.operations.BackupCommand;
+import dev.mesh.cli.operations.DiscardCommand;
 import dev.mesh.cli.operations.DoctorCommand;
 import dev.mesh.cli.operations.RestoreCommand;
 import dev.mesh.cli.operations.UpgradeCommand;
@@ -94,6 +95,7 @@ public final class Main implements Runnable {
           DrainCommand.class,
           LeaveCommand.class,
           ForgetCommand.class,
+          DiscardCommand.class,
           UpgradeCommand.class,
           DoctorCommand.class,
           BackupCommand.class,

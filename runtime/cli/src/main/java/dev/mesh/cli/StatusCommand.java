@@ -91,7 +91,12 @@ final class StatusCommand implements Callable<Integer> {
     JsonNode peers = client.get("/v1/peers");
     status.put("peersUp", count(peers, "up"));
     status.put("peers", peers.size() - count(peers, "left"));
-    JsonNode diagnosis = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/status");
+    JsonNode diagnosis = getIfPossible(client, "/v1/status");
+    // A peer whose ledger has stalled never ends its start, so it must report all the same.
+    starting &= !diagnosis.path("alerts").findValuesAsText("type").contains("stalled-ledger");
+    if (starting) {
+      diagnosis = MissingNode.getInstance();
+    }
     if (diagnosis.isObject()) {
       status.setAll((ObjectNode) diagnosis);
     }
@@ -168,7 +173,7 @@ final class StatusCommand implements Callable<Integer> {
     if (status.has("verdict")) {
       BacklogText.summary(status.path("tasks")).forEach(console::print);
     }
-    if (status.has("detail")) {
+    if (status.has("detail") && !status.path("status").asText().equals("ok")) { // else a problem
       console.print("detail  " + status.path("detail").asText());
     }
     print("problems", status.path("problems"), console);

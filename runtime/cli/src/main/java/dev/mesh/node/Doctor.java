@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.wire.Limits;
+import dev.mesh.peer.operations.StopNotes;
 import dev.mesh.peer.settings.MeshSettings;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
@@ -84,6 +85,7 @@ public final class Doctor {
     Exposure.check(config);
     boolean isRunning = Store.isInUse(folder);
     List<Check> checks = new ArrayList<>(examineMachine());
+    checks.addAll(stoppedReplicas());
     if (canListen(bindHost, 0)) {
       checks.add(port(bindHost, PORT, "--port", isRunning));
       checks.add(port(config.getString("mesh.http.host"), "mesh.http.port", "--http", isRunning));
@@ -163,6 +165,17 @@ public final class Doctor {
               "choose another folder with --data"));
     }
     return checks;
+  }
+
+  private List<Check> stoppedReplicas() {
+    try {
+      return StopNotes.readFrom(folder).stream()
+          .map(it -> Check.of("group", false, it.what(), it.remedy()))
+          .toList();
+    } catch (IOException e) {
+      return List.of(
+          Check.of("group", false, Failures.describe(e), "run this command as the peer's user"));
+    }
   }
 
   private Check host() {

@@ -102,6 +102,7 @@ final class CommandOutput {
     both("peers", "");
     print("events", "--after=" + beforeEvents + samples);
     print("upgrade", samples);
+    print("discard", "a" + samples);
     print("drain", "a" + samples);
     print("leave", "a --wait=0s" + samples);
     print("forget", "a" + samples);

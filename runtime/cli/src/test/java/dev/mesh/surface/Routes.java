@@ -348,6 +348,7 @@ final class Routes {
     both("POST /v1/upgrade/hold");
     both("GET /v1/upgrade");
     both("DELETE /v1/upgrade/hold");
+    samples.ok("POST /v1/tasks/{id=a}/discard");
     samples.ok("POST /v1/peers/{id=a}/leave");
     samples.ok("POST /v1/peers/{id=a,b}/forget");
     samples.ok("POST /v1/consensus/{group=0}/members", "{'add':'a'}");

@@ -35,7 +35,10 @@ final class LedgerRestore {
     for (Entry entry : unapplied) {
       machine.whenWritable().toCompletableFuture().join();
       if (entry.type() == EntryType.COMMANDS) {
-        machine.apply(entry.index(), CommandBatch.split(entry.payload()));
+        machine.apply(
+            entry.index(),
+            CommandBatch.levelOf(entry.payload()),
+            CommandBatch.split(entry.payload()));
       } else {
         machine.advance(entry.index());
       }

@@ -2,6 +2,9 @@ package dev.mesh.groups;
 
 import dev.mesh.groups.calls.ClientRequests;
 import dev.mesh.groups.calls.CommandBatch;
+import dev.mesh.groups.link.EventLoop;
+import dev.mesh.persistence.Errors;
+import dev.mesh.persistence.machine.RuleFaultException;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
@@ -14,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Applies committed entries to the state machine, in order and no faster than the machine can write
@@ -21,6 +25,13 @@ import java.util.concurrent.CompletionStage;
  * each entry. Used by the {@link RaftReplica} alone.
  */
 final class Applier {
+  /** How long the entries of one group may keep the event loop from the other groups. */
+  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** The pause after such a turn, in which the loop serves its sockets and timers. */
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private final EventLoop loop = EventLoop.current();
   private final StateMachine machine;
   private final ClientRequests clients;
   private final Build build;
@@ -33,8 +44,8 @@ final class Applier {
 
   /**
    * @param appliedTerm the term of the last entry that the machine had applied when it was opened
-   * @param onWritable called on any thread when backpressure from the machine ends; makes the
-   *     replica call {@link #resume} on its own thread
+   * @param onWritable called on any thread when backpressure from the machine ends, or a pause;
+   *     makes the replica call {@link #resume} on its own thread
    */
   Applier(
       StateMachine machine,
@@ -50,7 +61,7 @@ final class Applier {
   }
 
   /**
-   * Applies these entries, as far as the machine can write them now.
+   * Applies these entries, as far as the machine can write them now, and for one turn at most.
    *
    * @return the index of the last entry that the machine has applied
    */
@@ -60,7 +71,7 @@ final class Applier {
   }
 
   /**
-   * Continues to apply entries after backpressure has ended. Returns the same as {@link
+   * Continues to apply entries after backpressure or a pause has ended. Returns the same as {@link
    * #apply(List)}.
    */
   long resume() {
@@ -81,10 +92,15 @@ final class Applier {
   }
 
   private long drain() {
+    long startNanos = waiting.size() > 1 ? System.nanoTime() : 0;
     while (!paused && !waiting.isEmpty()) {
       CompletionStage<Void> writable = machine.whenWritable();
       if (writable.toCompletableFuture().isDone()) {
         apply(waiting.poll());
+        if (!waiting.isEmpty() && System.nanoTime() - startNanos >= TURN_NANOS) {
+          paused = true;
+          loop.schedule(onWritable, PAUSE_NANOS); // a message would still be part of this turn
+        }
       } else {
         paused = true;
         writable.whenComplete((done, failure) -> onWritable.run());
@@ -95,7 +111,11 @@ final class Applier {
 
   private void apply(Entry entry) {
     if (entry.type() == EntryType.COMMANDS) {
-      clients.onApplied(entry.index(), entry.term(), applyCommands(entry));
+      try {
+        Errors.run(() -> clients.onApplied(entry.index(), entry.term(), applyCommands(entry)));
+      } catch (RuntimeException e) { // of the machine, or of the leader service that follows it
+        throw RuleFaultException.of(entry.index(), e);
+      }
     } else {
       machine.advance(entry.index());
     }

@@ -48,8 +48,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * #flush} carries out their effects together: one write to the log, and one message to each
  * follower.
  *
- * <p><b>Failure.</b> If the log or the state machine fails, the actor stops for good; {@link
- * ReplicaManager} says what happens then.
+ * <p><b>Failure.</b> If the log or the state machine fails, the actor stops; {@link ReplicaManager}
+ * says what happens then.
  */
 final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
@@ -69,7 +69,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
 
   private record TimerFired(Timer timer) implements Event {}
 
-  /** Backpressure has ended: the state machine accepts entries again. */
+  /** Backpressure or a pause has ended: the state machine gets entries again. */
   record MachineWritable() implements Event {}
 
   record StorageFailed(Throwable cause) implements Event {}
@@ -227,11 +227,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   }
 
   private Behavior<GroupMessage> onGetReplicaStatus(GroupCall.GetReplicaStatus request) {
-    request
-        .replyTo()
-        .tell(
-            new GroupCall.ReplicaStatus(
-                parts.self(), Optional.of(status.withFollowers()), Optional.empty()));
+    request.replyTo().tell(GroupCall.ReplicaStatus.running(status.withFollowers()));
     return this;
   }
 

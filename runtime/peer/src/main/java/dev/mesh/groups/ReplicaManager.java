@@ -13,22 +13,26 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.raftlog.HeldReplicas;
 import dev.mesh.persistence.raftlog.HeldReplicas.Held;
 import dev.mesh.persistence.raftlog.RaftLogStore;
+import dev.mesh.persistence.store.Batch;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.Store.Durability;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.UnreadableCommandException;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.directory.InitialDirectory;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.pekko.actor.ActorInitializationException;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
@@ -54,20 +58,14 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p><b>Failure.</b> A replica that cannot be read, or that fails, is replaced by an {@link
- * UnreadableReplica}; other groups go on. The failed replica does not start again in this process,
- * because only a new process can recover its votes and acknowledgements. If the store fails, the
- * whole peer ends.
+ * UnreadableReplica}; other groups go on. A new {@link Discard} opens the replica of its ledger
+ * again, whether the replica has failed or not. If the store fails, the whole peer ends.
  */
 public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
 
   /** The actor's name below the guardian. */
   public static final String NAME = "replication";
-
-  /**
-   * The longest reason in a replica's status, so that the statuses of many groups fit a message.
-   */
-  private static final int MAX_REASON_LENGTH = 250;
 
   public sealed interface Command {}
 
@@ -84,6 +82,12 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   record RemovalConfirmed(GroupId group) implements Command {}
 
   private record ReplicaStopped(GroupId group) implements Command {}
+
+  /** A replica has stopped in order to be opened again. */
+  private record Closed(GroupId group) implements Command {}
+
+  /** All writes of a closed replica are readable, unless the store has failed. */
+  private record Settled(GroupId group, Optional<Throwable> failure) implements Command {}
 
   private enum Registration implements Command {
     MACHINE_ADDED
@@ -123,7 +127,8 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
       ActorProxy<LinkResolver.Command> links) {}
 
   /**
-   * Callbacks to the peer that runs the manager. Called from several threads; no method may block.
+   * Callbacks to the peer that runs the manager. Called from several threads; only {@link #onStop}
+   * may block.
    */
   public interface Host {
     /** Returns why this peer accepts no writes at the moment; empty if it does accept them. */
@@ -134,6 +139,9 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
 
     /** Called when this peer no longer has a working replica of the group. */
     void onReplicaGone(GroupId group);
+
+    /** Called when a replica has stopped, and with nothing when it is erased or opened again. */
+    void onStop(GroupId group, Optional<Finding> why);
 
     /** Called when the store has failed, so that this peer cannot continue. */
     void onFailure(Throwable cause);
@@ -146,8 +154,11 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   private final GroupRouters routers;
   private final Map<GroupId, ActorRef<GroupMessage>> running = new HashMap<>();
 
-  /** Replicas that were told to stop and will then be erased. */
+  /** Replicas that were told to stop and will then be erased or opened again. */
   private final Set<GroupId> stopping = new HashSet<>();
+
+  /** The discards with which each replica was opened. */
+  private final Map<GroupId, List<Discard>> discards = new HashMap<>();
 
   /** The entry points for callers in this JVM, which read this map on their own threads. */
   private final Map<GroupId, LocalReplica> local = new ConcurrentHashMap<>();
@@ -199,6 +210,8 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
         .onMessage(Retire.class, this::onRetire)
         .onMessage(RemovalConfirmed.class, this::onRemovalConfirmed)
         .onMessage(ReplicaStopped.class, this::onReplicaStopped)
+        .onMessage(Closed.class, this::onClosed)
+        .onMessage(Settled.class, this::onSettled)
         .onSignal(ChildFailed.class, this::onChildFailed)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -237,7 +250,12 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
 
   private void startOrRemove(GroupId group, Held replica) {
     GroupEntry entry = directory.groups().get(group);
-    if (entry != null) {
+    if (running.containsKey(group)
+        && !discards.get(group).containsAll(directory.discardsOf(group))) {
+      LOG.info(
+          "This peer opens its replica of {} again, for {}", group, directory.discardsOf(group));
+      stop(group, new Closed(group));
+    } else if (entry != null) {
       startIfPossible(group, entry.name(), replica);
     }
     if (entry == null || !entry.members().isMember(environment.self())) {
@@ -251,8 +269,10 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
       LocalReplica entrance =
           new LocalReplica(environment.settings().calls(), routers.all().get(group)::tell);
       Behavior<GroupMessage> opened;
+      discards.put(group, directory.discardsOf(group));
+      environment.host().onStop(group, Optional.empty());
       try {
-        opened = opener.open(group, name, replica, entrance);
+        opened = opener.open(group, name, replica, discards.get(group), entrance);
         local.put(group, entrance);
       } catch (RuntimeException e) { // damaged data or an application's machine may throw anything
         opened = unreadable(group, e);
@@ -271,32 +291,10 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   }
 
   private Behavior<GroupMessage> unreadable(GroupId group, Throwable cause) {
-    // Pekko wraps what an actor throws while it starts.
-    Throwable thrown = cause instanceof ActorInitializationException ? cause.getCause() : cause;
-    Optional<String> entry = Optional.empty();
-    if (thrown instanceof UnreadableCommandException) {
-      String reason = String.valueOf(thrown.getMessage());
-      entry =
-          Optional.of(
-              reason.length() <= MAX_REASON_LENGTH
-                  ? reason
-                  : reason.substring(0, MAX_REASON_LENGTH) + "...");
-      LOG.error(
-          "This peer has stopped its replica of {}: {}. Restart the peer with a build that knows"
-              + " the command, usually the build of the other peers. Keep the data folder: the"
-              + " replica goes on from that entry",
-          group,
-          reason,
-          cause);
-    } else {
-      LOG.error(
-          "This peer's replica of {} cannot be read or applied: {}. It takes no part in the group,"
-              + " and will be replaced by a copy once two other members are up to date; 'mesh"
-              + " status' says if that is impossible",
-          group,
-          cause.getMessage(),
-          cause);
-    }
+    ReplicaStop stop = ReplicaFailures.stopFor(cause);
+    Finding finding = stop.finding(group, List.of(environment.self()), directory, false);
+    LOG.error("{} -> {}", finding.what(), finding.remedy(), cause);
+    environment.host().onStop(group, Optional.of(finding));
     return UnreadableReplica.create(
         new UnreadableReplica.Parts(
             group,
@@ -304,7 +302,33 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
             environment.network().admin(),
             UnreadableReplica.CHECK_INTERVAL,
             getContext().getSelf(),
-            entry));
+            stop));
+  }
+
+  /**
+   * Waits for the queued writes, which have the replica's votes and acknowledgements. The end of a
+   * write to the log may queue a deletion, so the wait has two rounds.
+   */
+  private Behavior<Command> onClosed(Closed closed) {
+    environment.host().onReplicaGone(closed.group());
+    Store store = environment.store();
+    getContext()
+        .pipeToSelf(
+            store
+                .write(new Batch(), Durability.SYNCED)
+                .thenCompose(done -> store.write(new Batch(), Durability.SYNCED)),
+            (done, failure) -> new Settled(closed.group(), Optional.ofNullable(failure)));
+    return this;
+  }
+
+  private Behavior<Command> onSettled(Settled settled) {
+    if (settled.failure().isPresent()) {
+      environment.host().onFailure(settled.failure().get());
+    } else {
+      stopping.remove(settled.group());
+      followDirectory();
+    }
+    return this;
   }
 
   // Removing replicas.
@@ -319,17 +343,20 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   }
 
   private Behavior<Command> onRemovalConfirmed(RemovalConfirmed confirmed) {
-    GroupId group = confirmed.group();
-    ActorRef<GroupMessage> replica = running.remove(group);
-    if (replica != null) { // null if the replica has confirmed more than once
-      stopping.add(group);
-      local.remove(group);
-      environment.network().replicas().remove(group);
-      getContext().unwatch(replica);
-      getContext().watchWith(replica, new ReplicaStopped(group));
-      getContext().stop(replica);
+    if (running.containsKey(confirmed.group())) { // a replica may confirm more than once
+      stop(confirmed.group(), new ReplicaStopped(confirmed.group()));
     }
     return this;
+  }
+
+  private void stop(GroupId group, Command whenStopped) {
+    ActorRef<GroupMessage> replica = running.remove(group);
+    stopping.add(group);
+    local.remove(group);
+    environment.network().replicas().remove(group);
+    getContext().unwatch(replica);
+    getContext().watchWith(replica, whenStopped);
+    getContext().stop(replica);
   }
 
   private Behavior<Command> onReplicaStopped(ReplicaStopped stopped) {
@@ -341,6 +368,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
 
   private void erase(GroupId group) {
     held.erase(group);
+    environment.host().onStop(group, Optional.empty());
     environment.host().onReplicaGone(group);
     LOG.info("This peer's replica of {} is erased: other peers hold the group now", group);
   }

@@ -9,12 +9,14 @@ import dev.mesh.persistence.raftlog.LogWriter;
 import dev.mesh.persistence.raftlog.RaftLogStore;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.raft.Message;
 import dev.mesh.protocols.raft.Raft;
 import dev.mesh.protocols.raft.log.RecoveredState;
 import dev.mesh.protocols.raft.log.Recovery;
 import dev.mesh.protocols.raft.log.SnapshotMark;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -45,10 +47,11 @@ final class ReplicaOpener {
    * @param name the group's name
    * @param local the entry point for proposals from this JVM
    */
-  Behavior<GroupMessage> open(GroupId group, String name, Held held, LocalReplica local) {
+  Behavior<GroupMessage> open(
+      GroupId group, String name, Held held, List<Discard> discards, LocalReplica local) {
     Recovery recovery = new Recovery(held.bootstrap());
     LogWriter log = logs.open(group, recovery::add);
-    StateMachine machine = environment.machines().open(group, name);
+    StateMachine machine = environment.machines().open(group, name, discards);
     RecoveredState recovered =
         recovery
             .recovered(appliedMark(machine, recovery))

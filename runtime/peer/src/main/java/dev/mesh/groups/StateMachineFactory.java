@@ -3,6 +3,8 @@ package dev.mesh.groups;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Discard;
+import java.util.List;
 import java.util.Optional;
 
 /** Opens the state machine of each group from this peer's store. */
@@ -28,8 +30,9 @@ public interface StateMachineFactory {
    *
    * @param name the group's name; empty for group 0 and for the groups that hold the slices (the
    *     partitions of the journal)
+   * @param discards the tasks that operators have taken out, if the group is a ledger
    */
-  StateMachine open(GroupId group, String name);
+  StateMachine open(GroupId group, String name, List<Discard> discards);
 
   /**
    * Returns the service that runs while the replica is the leader; empty if the group has no such

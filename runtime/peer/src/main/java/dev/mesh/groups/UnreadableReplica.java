@@ -7,6 +7,7 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.Quorum;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.raft.log.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,8 +29,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>Once enough other replicas are up to date, this actor asks the group to remove this peer. The
  * files are then erased, and the peer joins again as a learner that copies the state of the others.
  *
- * <p>A replica that has stopped at an entry that this build cannot read is not replaced, because a
- * copy would stop at such an entry, too. The replica waits for a restart with another build.
+ * <p>Only a damaged replica is replaced. After any other {@link ReplicaStop} the data is sound, and
+ * a copy would stop in the same way. The replica then waits for a restart, or for a discard.
  *
  * <p>In a mesh of two, the other replica alone cannot elect a leader, so the group cannot repair
  * itself. {@code mesh status} then tells the operator what to do.
@@ -64,8 +65,6 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
    * @param self this peer
    * @param checkInterval the time between two checks whether the group can do without this replica
    * @param manager erases the replica once that is safe
-   * @param unreadableEntry the entry at which the replica has stopped, and why; empty if the
-   *     replica has failed in another way
    */
   record Parts(
       GroupId group,
@@ -73,7 +72,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
       GroupAdmin admin,
       Duration checkInterval,
       ActorRef<ReplicaManager.Command> manager,
-      Optional<String> unreadableEntry) {}
+      ReplicaStop stop) {}
 
   private final TimerScheduler<GroupMessage> timers;
   private final Parts parts;
@@ -88,7 +87,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
     super(context);
     this.timers = timers;
     this.parts = parts;
-    if (parts.unreadableEntry().isEmpty()) {
+    if (parts.stop().cause() == ReplicaStop.Cause.DAMAGE) {
       checkLater();
     }
   }
@@ -110,9 +109,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
   }
 
   private Behavior<GroupMessage> onGetReplicaStatus(GroupCall.GetReplicaStatus request) {
-    request
-        .replyTo()
-        .tell(new GroupCall.ReplicaStatus(parts.self(), Optional.empty(), parts.unreadableEntry()));
+    request.replyTo().tell(GroupCall.ReplicaStatus.stopped(parts.self(), parts.stop()));
     return this;
   }
 

@@ -16,6 +16,7 @@ import dev.mesh.peer.operations.Decommission;
 import dev.mesh.peer.operations.HealthCheck;
 import dev.mesh.peer.operations.MajorityRecovery;
 import dev.mesh.peer.operations.OperatorServices;
+import dev.mesh.peer.operations.StopNotes;
 import dev.mesh.peer.protocols.ClusterMembership;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
@@ -112,7 +113,13 @@ final class GroupService {
     this.gate = FeatureGate.get(system);
     this.reporter = new BuildReporter(peer.id(), gate.build());
     this.onDirectoryChanged = onDirectoryChanged;
-    this.replicaHost = new ReplicaHost(peer, lifecycle, tasks, CommitSignals.get(system));
+    this.replicaHost =
+        new ReplicaHost(
+            peer,
+            lifecycle,
+            tasks,
+            CommitSignals.get(system),
+            (group, why) -> StopNotes.get(system).update(group, why, store.folder()));
     this.manager = OpenCalls.get(system).open((why, uncertain) -> new IllegalStateException(why));
   }
 

@@ -20,6 +20,7 @@ import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorInitializationException;
@@ -117,7 +118,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private final ProtocolActors protocols;
   private final ConditionPublisher condition;
   private Optional<GroupService> groups = Optional.empty();
-  private volatile Optional<TaskService> tasks = Optional.empty(); // HandlerActor reads it, too
+  private volatile Optional<TaskService> tasks = Optional.empty(); // other actors read it, too
   private Optional<Leave> leaving = Optional.empty();
   private Verdict verdict = Verdict.NOT_JUDGED;
   private boolean up;
@@ -161,6 +162,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     protocols.startHealth(
         environment.store(),
         environment.services().shards(),
+        () -> tasks.map(TaskService::stalls).orElse(List.of()),
         (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
     protocols.startOperations(
         environment.store(), id -> tasks.map(it -> it.handlerOf(id)).orElse(RunningHandler.NONE));

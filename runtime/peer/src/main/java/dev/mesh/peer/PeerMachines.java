@@ -12,6 +12,7 @@ import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.statemachine.inmemory.InMemoryMachine;
 import dev.mesh.statemachine.inmemory.MachineRegistry;
@@ -70,14 +71,15 @@ final class PeerMachines implements StateMachineFactory {
   }
 
   @Override
-  public StateMachine open(GroupId group, String name) {
+  public StateMachine open(GroupId group, String name, List<Discard> discards) {
     if (group.equals(GroupId.META)) {
       DirectoryMachine machine = DirectoryMachine.open(store, directoryChanged);
       directoryChanged.accept(machine.directory());
       return machine;
     }
     if (name.equals(Directory.LEDGER)) {
-      return TaskMachine.open(store, group, queries);
+      return TaskMachine.open(
+          store, group, queries, discards, FeatureGate.get(system).ledgerRules());
     }
     if (!name.isEmpty()) {
       ReplicatedMachine machine = MachineRegistry.get(system).create(name);

@@ -20,6 +20,7 @@ import dev.mesh.peer.protocols.ReputationActor;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.gossip.PeerFacts;
 import dev.mesh.protocols.partition.Verdict;
 import dev.mesh.protocols.reputation.ReputationRecorder;
@@ -78,14 +79,18 @@ final class ProtocolActors {
   }
 
   /** Starts the actors that report on the health of this peer and of the others. */
-  void startHealth(Store store, Shards shards, HeartbeatActor.FailureListener onFailure) {
+  void startHealth(
+      Store store,
+      Shards shards,
+      Supplier<List<LedgerStall>> stalls,
+      HeartbeatActor.FailureListener onFailure) {
     Optional<PeerKeys> keys = PeerKeys.of(guardian.getSystem().settings().config());
     guardian.spawn(
         restarting(HeartbeatActor.create(peer, recorder, onFailure)),
         PeerActor.HEARTBEAT.path(),
         HeartbeatActor.dispatcher());
     guardian.spawn(
-        restarting(PeerHealthActor.create(peer.state(), store, keys, shards)),
+        restarting(PeerHealthActor.create(peer.state(), store, keys, shards, stalls)),
         PeerActor.CONDITION.path(),
         ReplicaManager.dispatcher());
   }

@@ -7,9 +7,11 @@ import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.state.PeerUpdate.ReplicaChanged;
 import dev.mesh.peer.state.PeerUpdate.ReplicaRemoved;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.GroupStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 
 /**
  * The peer as its replicas see it. Publishes the status of the replicas, and records changes of
@@ -20,9 +22,16 @@ final class ReplicaHost implements ReplicaManager.Host {
   private final PeerLifecycle lifecycle;
   private final TaskService tasks;
   private final CommitSignals commits;
+  private final BiConsumer<GroupId, Optional<Finding>> stops;
   private volatile Optional<CompletableFuture<Void>> retirement = Optional.empty();
 
-  ReplicaHost(PeerContext peer, PeerLifecycle lifecycle, TaskService tasks, CommitSignals commits) {
+  ReplicaHost(
+      PeerContext peer,
+      PeerLifecycle lifecycle,
+      TaskService tasks,
+      CommitSignals commits,
+      BiConsumer<GroupId, Optional<Finding>> stops) {
+    this.stops = stops;
     this.commits = commits;
     this.tasks = tasks;
     this.peer = peer;
@@ -58,6 +67,11 @@ final class ReplicaHost implements ReplicaManager.Host {
     peer.updates().publish(new ReplicaRemoved(group));
     tasks.onReplicaGone(group);
     commits.onReplicaGone(group);
+  }
+
+  @Override
+  public void onStop(GroupId group, Optional<Finding> why) {
+    stops.accept(group, why);
   }
 
   @Override

@@ -17,6 +17,7 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.gossip.Load;
 import dev.mesh.protocols.gossip.PeerFacts;
@@ -52,6 +53,7 @@ import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.service.VerifiedTask;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -261,6 +263,10 @@ final class TaskService {
 
   private boolean isWitness() {
     return Directory.isWitness(peer.settings().zone());
+  }
+
+  List<LedgerStall> stalls() {
+    return actors.stalls();
   }
 
   RunningHandler handlerOf(String task) {

@@ -24,6 +24,7 @@ final class KeyValueMachine extends StoredMachine {
   private final GroupStore store;
   private volatile boolean storing = true;
   private boolean readsLists = true;
+  private long entryNanos;
 
   KeyValueMachine(Store store, GroupId group) {
     this(GroupStore.open(store, group, FORMAT));
@@ -45,6 +46,12 @@ final class KeyValueMachine extends StoredMachine {
     return this;
   }
 
+  /** Makes each entry keep its thread busy for so long. */
+  KeyValueMachine takes(long nanos) {
+    entryNanos = nanos;
+    return this;
+  }
+
   /** Makes the machine pretend that it stores nothing. */
   void setStoring(boolean isStoring) {
     storing = isStoring;
@@ -52,6 +59,9 @@ final class KeyValueMachine extends StoredMachine {
 
   @Override
   protected List<Bytes> applyAndCommit(long index, List<Bytes> commands) {
+    for (long start = System.nanoTime(); System.nanoTime() - start < entryNanos; ) {
+      Thread.onSpinWait();
+    }
     GroupChanges changes = store.changes();
     List<Bytes> keys = commands.stream().map(command -> put(command, changes)).toList();
     store.commit(index, changes);

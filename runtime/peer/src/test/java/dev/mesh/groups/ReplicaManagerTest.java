@@ -26,10 +26,12 @@ import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.directory.InitialDirectory;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.FoundingSet;
@@ -178,6 +180,9 @@ class ReplicaManagerTest {
     join(propose(TWO, "k=2"));
     propose(ONE, "a command that the machine does not know");
     await().until(() -> isUnreadable(ONE));
+    ReplicaStop stop = statusOf(ONE).orElseThrow().stop().orElseThrow();
+    assertEquals(ReplicaStop.Cause.FAULT, stop.cause());
+    assertEquals(2, stop.index());
     join(propose(TWO, "k=3"));
     assertNull(failed.get());
   }
@@ -213,6 +218,8 @@ class ReplicaManagerTest {
     join(propose(TWO, "k=1"));
     assertNull(failed.get());
     assertTrue(new RaftLogStore(store, MESH.origin()).holds(ONE));
+    assertEquals(
+        ReplicaStop.Cause.DAMAGE, statusOf(ONE).orElseThrow().stop().orElseThrow().cause());
   }
 
   private boolean isUnreadable(GroupId group) {
@@ -287,7 +294,7 @@ class ReplicaManagerTest {
                 store,
                 directory,
                 settings,
-                (group, name) -> openMachine(group),
+                (group, name, discards) -> openMachine(group),
                 new PeerAdmission(SELF, MESH, 0, directory),
                 new ReplicaManager.Network(
                     refs,
@@ -319,6 +326,9 @@ class ReplicaManagerTest {
     public void onReplicaGone(GroupId group) {
       erased.add(group);
     }
+
+    @Override
+    public void onStop(GroupId group, Optional<Finding> why) {}
 
     @Override
     public void onFailure(Throwable cause) {

@@ -8,6 +8,8 @@ import dev.mesh.groups.calls.GroupMessage;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.ReplicaStop;
+import dev.mesh.protocols.directory.ReplicaStop.Cause;
 import dev.mesh.protocols.raft.log.Membership;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +22,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class UnreadableReplicaTest {
   private static final GroupId GROUP = new GroupId(3);
@@ -65,14 +69,14 @@ class UnreadableReplicaTest {
   }
 
   private ActorRef<GroupMessage> start(Group group) {
-    return start(group, Optional.empty());
+    return start(group, ReplicaStop.of(Cause.DAMAGE, "a checksum is wrong"));
   }
 
-  private ActorRef<GroupMessage> start(Group group, Optional<String> unreadableEntry) {
+  private ActorRef<GroupMessage> start(Group group, ReplicaStop stop) {
     return kit.spawn(
         UnreadableReplica.create(
             new UnreadableReplica.Parts(
-                GROUP, SELF, group, Duration.ofMillis(1), manager.ref(), unreadableEntry)));
+                GROUP, SELF, group, Duration.ofMillis(1), manager.ref(), stop)));
   }
 
   @Test
@@ -93,13 +97,16 @@ class UnreadableReplicaTest {
     assertEquals(Membership.of(List.of(A, B, SELF)), group.members);
   }
 
-  @Test
-  void keepsItsDataAndSaysWhyIfItWaitsForAnotherBuild() {
+  @ParameterizedTest
+  @EnumSource(names = {"UNREADABLE_ENTRY", "FAULT", "MEMORY"})
+  void keepsSoundDataAndSaysWhyItHasStopped(Cause cause) {
     Group group = new Group(Set.of(B));
-    Optional<String> reason = Optional.of("it cannot read entry 7");
+    ReplicaStop reason = ReplicaStop.of(cause, "why");
     TestProbe<GroupCall.ReplicaStatus> inspector = kit.createTestProbe();
     start(group, reason).tell(new GroupCall.GetReplicaStatus(GROUP, inspector.ref()));
-    inspector.expectMessage(new GroupCall.ReplicaStatus(SELF, Optional.empty(), reason));
+    inspector.expectMessage(
+        new GroupCall.ReplicaStatus(
+            SELF, Optional.empty(), Optional.of("why"), Optional.of(reason)));
     manager.expectNoMessage(Duration.ofMillis(200));
     assertEquals(Membership.of(List.of(A, B, SELF)), group.members);
   }

@@ -2,12 +2,15 @@ package dev.mesh.alerts;
 
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.schedule.rules.LateSchedule;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -30,6 +33,20 @@ public final class AlertRules {
   private static final int MAX_ERROR_CHARS = 120;
 
   private AlertRules() {}
+
+  /**
+   * Returns an alert for each ledger that makes no progress, from the findings by ledger number.
+   */
+  public static Alerts ofLedgers(Map<Integer, Finding> stalls) {
+    List<Alert> all = new ArrayList<>();
+    new TreeMap<>(stalls)
+        .forEach(
+            (ledger, it) ->
+                all.add(
+                    new Alert(
+                        Alert.Type.STALLED_LEDGER, ledger.toString(), it.what(), it.remedy())));
+    return Alerts.first(all);
+  }
 
   /** Returns the kinds that {@link #ofKinds} may complain of, those with most waiting first. */
   public static List<TaskCounts.Kind> suspects(TaskCounts counts) {

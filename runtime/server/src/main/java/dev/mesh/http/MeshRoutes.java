@@ -54,6 +54,7 @@ final class MeshRoutes implements AutoCloseable {
                 new PeerRoutes(mesh).routes(),
                 new ConsensusRoutes(mesh).routes(),
                 new UpgradeRoutes(mesh).routes(),
+                new DiscardRoutes(mesh).routes(),
                 new TokenRoutes(tokens).routes(),
                 new KeyRoutes(mesh, settings.keys()).routes(),
                 new BackupRoutes(mesh).routes(),

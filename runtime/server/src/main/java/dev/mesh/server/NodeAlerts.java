@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads the facts for the {@link AlertRules}. It reads only on demand, and callers share the reads,
@@ -41,6 +42,13 @@ final class NodeAlerts {
 
   private static final Set<String> PRESENT = Set.of("up", "suspect");
 
+  /** Leaves all those types unchecked whose facts come from the ledgers. */
+  static final Alerts WORK_UNKNOWN =
+      Alerts.unknown(
+          Stream.of(Alert.Type.values())
+              .filter(it -> it != Alert.Type.STALLED_LEDGER)
+              .toArray(Alert.Type[]::new));
+
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
   private final MeshApi mesh;
@@ -52,15 +60,23 @@ final class NodeAlerts {
     this.mesh = mesh;
   }
 
+  /** Finds the stalled ledgers. The facts come from the peers, so no ledger has to answer. */
+  CompletionStage<Alerts> ofLedgers() {
+    Alerts unknown = Alerts.unknown(Alert.Type.STALLED_LEDGER);
+    return mesh.diagnose()
+        .map(found -> found.thenApply(it -> AlertRules.ofLedgers(it.stalls())))
+        .orElse(CompletableFuture.completedStage(unknown))
+        .exceptionally(failure -> unknown);
+  }
+
   CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client) {
-    Alerts unknown = Alerts.unknown(Alert.Type.values());
     return mesh.countsIfQuick()
         .thenCompose(
             counts ->
                 counts
                     .map(it -> alerts(tasks, client, it))
-                    .orElse(CompletableFuture.completedStage(unknown)))
-        .exceptionally(failure -> unknown);
+                    .orElse(CompletableFuture.completedStage(WORK_UNKNOWN)))
+        .exceptionally(failure -> WORK_UNKNOWN);
   }
 
   private CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client, TaskCounts counts) {

@@ -19,6 +19,7 @@ import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.operations.HealthCheck;
+import dev.mesh.peer.operations.StopNotes;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.status.Diagnoses;
 import dev.mesh.peer.status.PbftOverview;
@@ -46,7 +47,9 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
@@ -85,7 +88,13 @@ final class NodeApi implements MeshApi {
         Optional.of(condition.detail())
             .filter(text -> condition.mode() != PeerMode.NORMAL)
             .map(text -> text + closedPort(mesh.get()));
-    return new Health(condition.mode(), state.self().value(), leader, detail);
+    Optional<String> stop =
+        StopNotes.get(mesh.get().system()).first().map(it -> it.what() + "; " + it.remedy());
+    return new Health(
+        condition.mode(),
+        state.self().value(),
+        leader,
+        Stream.concat(detail.stream(), stop.stream()).reduce((a, b) -> a + "; " + b));
   }
 
   /** Names a link port that is out of reach, because that may be why the peer does not work. */
@@ -253,7 +262,8 @@ final class NodeApi implements MeshApi {
     return tasks()
         .flatMap(
             it -> node.mesh().map(mesh -> alerts.alerts(it, ScheduleClient.get(mesh.system()))))
-        .orElseGet(MeshApi.super::alerts);
+        .orElse(CompletableFuture.completedStage(NodeAlerts.WORK_UNKNOWN))
+        .thenCombine(alerts.ofLedgers(), Alerts::plus);
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.mesh.Mesh;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.api.RegistryApi;
 import dev.mesh.peer.Peer;
+import dev.mesh.peer.operations.DiscardCheck;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
@@ -11,6 +12,7 @@ import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Discard;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +63,22 @@ final class NodeRegistry implements RegistryApi {
   public CompletionStage<Directory> holdLevel(boolean held) {
     return propose(new DirectoryCommand.HoldLevel(held))
         .thenCompose(answer -> client().latest().exceptionallyCompose(NodeRegistry::asProblem));
+  }
+
+  @Override
+  public CompletionStage<Discard> discard(String task) {
+    return Peer.get(mesh.system())
+        .lifecycle()
+        .operatorServices()
+        .orElseThrow(
+            () ->
+                new Problem(
+                    503, "starting", "this peer is starting; nothing was done; try again soon"))
+        .groups()
+        .overview()
+        .thenApply(groups -> DiscardCheck.discardOf(task, directory(), groups))
+        .exceptionallyCompose(NodeRegistry::asProblem)
+        .thenCompose(it -> propose(new DirectoryCommand.DiscardTask(it)).thenApply(answer -> it));
   }
 
   private PeerId find(String text) {

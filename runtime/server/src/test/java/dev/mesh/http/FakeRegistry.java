@@ -2,9 +2,11 @@ package dev.mesh.http;
 
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.api.RegistryApi;
+import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.directory.FeatureLevels.Report;
 import dev.mesh.protocols.directory.InitialDirectory;
@@ -34,6 +36,11 @@ public final class FakeRegistry implements RegistryApi {
   @Override
   public CompletionStage<Directory> holdLevel(boolean held) {
     return CompletableFuture.completedStage(upgrading(held));
+  }
+
+  @Override
+  public CompletionStage<Discard> discard(String task) {
+    return CompletableFuture.completedStage(new Discard(new GroupId(2), 7, task));
   }
 
   /** Returns a mesh in which a runs a newer build than b, and c has not reported its build. */

@@ -9,6 +9,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.raft.NumberedCommands;
 import dev.mesh.protocols.raft.log.Membership;
@@ -198,6 +199,16 @@ public sealed interface DirectoryCommand {
     }
   }
 
+  /** Records a {@link Discard}. Refused below {@link Discard#LEVEL}. */
+  record DiscardTask(Discard discard) implements DirectoryCommand {
+    static final int KIND = 12;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      discard.writeTo(out.u8(KIND));
+    }
+  }
+
   /**
    * Decodes a command.
    *
@@ -235,6 +246,7 @@ public sealed interface DirectoryCommand {
           new ReportBuild(
               new FeatureLevels.Report(new PeerId(in.text()), Build.readFrom(in), in.i64()));
       case HoldLevel.KIND -> new HoldLevel(in.flag());
+      case DiscardTask.KIND -> new DiscardTask(Discard.readFrom(in));
       default -> throw unknown("kind " + kind);
     };
   }

@@ -6,11 +6,13 @@ import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.directory.ForgetImpact;
 import dev.mesh.protocols.directory.ReplicaPlacement;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.raft.log.Membership;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,6 +66,8 @@ final class DirectoryRules {
       return reportBuild(it.report(), now);
     } else if (command instanceof DirectoryCommand.HoldLevel it) {
       return put(now.levels().withHold(it.held(), now.peers().keySet()), now);
+    } else if (command instanceof DirectoryCommand.DiscardTask it) {
+      return discard(it.discard(), now);
     }
     throw new IllegalStateException("no rule for " + command);
   }
@@ -230,11 +234,35 @@ final class DirectoryRules {
     }
     Ring ring = Ring.of(left.ringZones());
     SortedMap<GroupId, GroupEntry> groups = new TreeMap<>(left.groups());
+    List<Discard> discards = new ArrayList<>(now.discards());
     for (GroupId empty : ForgetImpact.of(now, forget.peers()).empty()) {
       String name = groups.get(empty).name();
       groups.put(empty, new GroupEntry(name, Membership.of(ReplicaPlacement.of(empty, ring)), 0));
+      discards.removeAll(now.discardsOf(empty)); // the indexes of its log start again
     }
-    return done(next(now, left.peers(), groups));
+    Directory next = next(now, left.peers(), groups);
+    return done(discards.equals(now.discards()) ? next : next.next(discards));
+  }
+
+  private static Outcome discard(Discard discard, Directory now) {
+    if (now.levels().current() < Discard.LEVEL) {
+      return refused(
+          now,
+          "a discard needs feature level %d; finish the upgrade first".formatted(Discard.LEVEL));
+    } else if (!now.ledgers().contains(discard.ledger())) {
+      return refused(now, discard.ledger().describe() + " is not a ledger");
+    } else if (now.discards().contains(discard)) {
+      return done(now);
+    }
+    return discard
+        .addTo(now.discards())
+        .map(all -> done(now.next(all)))
+        .orElseGet(
+            () ->
+                refused(
+                    now,
+                    "%d tasks are discarded already, and their ledgers have not gone on; restart the peers with a corrected build"
+                        .formatted(Discard.MAX)));
   }
 
   private static Outcome membersChanged(DirectoryCommand.MembersChanged change, Directory now) {

@@ -2,6 +2,7 @@ package dev.mesh.persistence.machine.directory;
 
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.machine.StateMachine;
+import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.FeatureLevels;
 import java.util.function.UnaryOperator;
@@ -39,6 +40,7 @@ public final class FeatureGate implements Extension {
 
   private volatile Build build = THIS_BUILD;
   private volatile UnaryOperator<StateMachine> machines = UnaryOperator.identity();
+  private volatile TaskMachine.Rules ledgerRules = TaskMachine.Rules.OWN;
   private volatile int level = MIN_LEVEL;
 
   private FeatureGate() {}
@@ -97,6 +99,18 @@ public final class FeatureGate implements Extension {
   /** Returns the machine itself, unless this peer {@link #imitate imitates} another build. */
   public StateMachine extend(StateMachine machine) {
     return machines.apply(machine);
+  }
+
+  /**
+   * Gives this peer's ledgers the rules of another build, for a test. Call it before the peer
+   * starts.
+   */
+  public void imitate(TaskMachine.Rules otherRules) {
+    ledgerRules = otherRules;
+  }
+
+  public TaskMachine.Rules ledgerRules() {
+    return ledgerRules;
   }
 
   private static final class Id extends AbstractExtensionId<FeatureGate> {

@@ -37,11 +37,13 @@ final class LedgerRows implements Rows {
    * Queues a checkpoint of a state that has applied the entries up to {@code index}.
    *
    * @param obsolete further rows to delete in the same write
+   * @param marks further rows, without a value, to add in the same write
    * @return the number of the write, see {@link GroupStore#lastWritten}
    */
-  long write(LedgerState state, long index, List<Key> obsolete) {
+  long write(LedgerState state, long index, List<Key> obsolete, List<Key> marks) {
     GroupChanges changes = store.changes();
     obsolete.forEach(key -> changes.delete(key.array()));
+    marks.forEach(key -> changes.put(key.array(), Bytes.EMPTY));
     state.checkpoint(
         (key, value) ->
             value.ifPresentOrElse(
@@ -51,7 +53,7 @@ final class LedgerRows implements Rows {
 
   /** Works like {@link #write}, and blocks until the checkpoint is written. */
   void writeNow(LedgerState state, long index, List<Key> obsolete) {
-    write(state, index, obsolete);
+    write(state, index, obsolete, List.of());
     store.barrier().toCompletableFuture().join();
     state.checkpointWritten();
   }

@@ -1,6 +1,7 @@
 package dev.mesh.persistence.machine.tasks;
 
 import dev.mesh.persistence.machine.GroupStore;
+import dev.mesh.persistence.machine.RuleFaultException;
 import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotWriter;
 import dev.mesh.persistence.machine.StateMachine;
@@ -10,10 +11,12 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.TaskCodec;
+import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Lookup;
 import dev.mesh.protocols.tasks.state.TaskLists;
@@ -31,12 +34,25 @@ import java.util.function.Supplier;
  * The replicated state machine of a task ledger. The log makes its changes durable. When the log
  * has grown long, or the changes take much heap, a checkpoint writes them to the ledger's rows, and
  * the log can be truncated.
+ *
+ * <p>An entry with a {@link Discard} gets a checkpoint of its own, before the next entry is
+ * applied. So a backup never has such an entry in its log, and a restored mesh needs no discards.
  */
 public final class TaskMachine implements StateMachine {
+  /** The rules that apply an entry to a ledger. Only tests have others than {@link #OWN}. */
+  @FunctionalInterface
+  public interface Rules {
+    Rules OWN = LedgerState::apply;
+
+    Bytes apply(LedgerState state, Bytes entry, int level, List<String> discarded);
+  }
+
   private final Store peersStore;
   private final LedgerRows rows;
   private final GroupStore store;
   private final Executor reads;
+  private final DiscardMarks discards;
+  private final Rules rules;
   private LedgerState state;
   private long appliedIndex;
   private long storedIndex;
@@ -50,7 +66,10 @@ public final class TaskMachine implements StateMachine {
   /** Whether another thread is loading the snapshot of another replica. */
   private volatile boolean installing;
 
-  private TaskMachine(Store peersStore, GroupId group, Executor reads) {
+  private TaskMachine(
+      Store peersStore, GroupId group, Executor reads, List<Discard> discards, Rules rules) {
+    this.discards = new DiscardMarks(discards);
+    this.rules = rules;
     this.peersStore = peersStore;
     this.rows = new LedgerRows(peersStore, group);
     this.store = rows.store;
@@ -65,10 +84,23 @@ public final class TaskMachine implements StateMachine {
    * @param reads the executor for later reads from disk
    */
   public static TaskMachine open(Store store, GroupId group, Executor reads) {
-    return new TaskMachine(store, group, reads);
+    return open(store, group, reads, List.of(), Rules.OWN);
+  }
+
+  /**
+   * Opens a ledger from which operators have taken tasks out. After a further discard, the ledger
+   * must be opened again.
+   *
+   * @throws dev.mesh.persistence.store.StoreException if the checkpoint has passed a discard's
+   *     entry without it
+   */
+  public static TaskMachine open(
+      Store store, GroupId group, Executor reads, List<Discard> discards, Rules rules) {
+    return new TaskMachine(store, group, reads, discards, rules);
   }
 
   private void load() {
+    discards.check(rows, store.appliedIndex());
     state = new LedgerState(rows);
     appliedIndex = store.appliedIndex();
     storedIndex = appliedIndex;
@@ -105,7 +137,8 @@ public final class TaskMachine implements StateMachine {
     }
     broken = true;
     List<Bytes> verdicts = new ArrayList<>(commands.size());
-    commands.forEach(entry -> verdicts.add(state.apply(entry, level, List.of())));
+    List<String> discarded = discards.tasksAt(index);
+    commands.forEach(entry -> verdicts.add(rules.apply(state, entry, level, discarded)));
     broken = false;
     advance(index);
     return verdicts;
@@ -116,6 +149,13 @@ public final class TaskMachine implements StateMachine {
     checkFollows(index);
     appliedIndex = index;
     freeWritten();
+    if (hasDiscard(index)) {
+      requestSnapshot(true);
+    }
+  }
+
+  private boolean hasDiscard(long index) {
+    return !discards.tasksAt(index).isEmpty();
   }
 
   private void checkFollows(long index) {
@@ -130,7 +170,11 @@ public final class TaskMachine implements StateMachine {
 
   @Override
   public CompletionStage<Void> whenWritable() {
-    boolean mustWaitForDisk = writing.isPresent() && state.checkpointUrgency() >= 2;
+    boolean mustWaitForDisk =
+        writing.isPresent()
+            && (state.checkpointUrgency() >= 2
+                || hasDiscard(appliedIndex)
+                || hasDiscard(appliedIndex + 1));
     return mustWaitForDisk && store.lastWritten() < writing.getAsLong()
         ? store.barrier()
         : store.whenWritable();
@@ -144,7 +188,13 @@ public final class TaskMachine implements StateMachine {
     }
     freeWritten();
     if (appliedIndex > storedIndex && writing.isEmpty()) {
-      writing = OptionalLong.of(rows.write(state, appliedIndex, List.of()));
+      List<Key> marks = discards.between(storedIndex, appliedIndex);
+      try {
+        writing = OptionalLong.of(rows.write(state, appliedIndex, List.of(), marks));
+      } catch (RuntimeException e) {
+        broken = true;
+        throw RuleFaultException.of(appliedIndex, e);
+      }
       storedIndex = appliedIndex;
     }
   }

@@ -4,11 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotReader.Chunk;
 import dev.mesh.persistence.machine.SnapshotWriter;
+import dev.mesh.persistence.store.Batch;
 import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreFixtures;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
@@ -16,6 +19,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.UnreadableCommandException;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
@@ -34,6 +38,7 @@ import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,6 +118,44 @@ class TaskMachineTest {
 
   private TaskMachine open(Store store) {
     return TaskMachine.open(store, GROUP, HERE);
+  }
+
+  @Test
+  void passesADiscardAtItsEntryAloneAndStoresThatEntryAtOnce() {
+    List<Discard> discards = List.of(new Discard(GROUP, 2, "x"), new Discard(GROUP, 2, "y"));
+    List<List<String>> passed = new ArrayList<>();
+    TaskMachine.Rules recording =
+        (state, entry, level, discarded) -> {
+          passed.add(discarded);
+          return state.apply(entry, level, discarded);
+        };
+    try (Store store = Store.open(folder, StoreFixtures.settings())) {
+      TaskMachine machine = TaskMachine.open(store, GROUP, HERE, discards, recording);
+      for (String id : List.of("a", "b", "c")) {
+        machine.whenWritable().toCompletableFuture().join();
+        submit(machine, id);
+      }
+
+      assertEquals(List.of(List.of(), List.of("x", "y"), List.of()), passed);
+      assertEquals(2, TaskMachine.open(store, GROUP, HERE, discards, recording).appliedIndex());
+    }
+  }
+
+  @Test
+  void refusesACheckpointThatHasPassedAnEntryWithoutItsDiscard() {
+    List<Discard> discards = List.of(new Discard(GROUP, 1, "a"));
+    try (Store store = Store.open(folder, StoreFixtures.settings())) {
+      TaskMachine machine = open(store);
+      submit(machine, "a");
+      machine.requestSnapshot(false);
+      store.write(new Batch(), Store.Durability.SYNCED).toCompletableFuture().join();
+
+      StoreException refusal =
+          assertThrows(
+              StoreException.class,
+              () -> TaskMachine.open(store, GROUP, HERE, discards, TaskMachine.Rules.OWN));
+      assertTrue(refusal.getMessage().endsWith("entry 1 without the discard of task 'a'"));
+    }
   }
 
   @Test

@@ -27,8 +27,11 @@ public final class AlertText {
     List<String> lines = new ArrayList<>();
     Map<String, Integer> seen = new HashMap<>();
     int more = count(status);
+    List<String> problems = status.path("problems").findValuesAsText("what");
     for (JsonNode alert : status.path("alerts")) {
-      if (seen.merge(alert.path("type").asText(), 1, Integer::sum) <= MAX_OF_TYPE) {
+      if (problems.contains(alert.path("what").asText())) {
+        more--; // printed as a problem
+      } else if (seen.merge(alert.path("type").asText(), 1, Integer::sum) <= MAX_OF_TYPE) {
         lines.add("  " + alert.path("what").asText());
         lines.add("    -> " + hints.apply(alert.path("remedy").asText()));
         more--;

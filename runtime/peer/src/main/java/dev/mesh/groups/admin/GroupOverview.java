@@ -4,6 +4,7 @@ import dev.mesh.groups.calls.GroupCall.ReplicaStatus;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.raft.FollowerStatus;
 import dev.mesh.protocols.raft.Role;
 import dev.mesh.protocols.raft.log.Membership;
@@ -49,8 +50,7 @@ public record GroupOverview(
    *     leader knows
    * @param applied the last entry that the member's state machine has applied
    * @param lag the number of the leader's entries that come after {@code match}
-   * @param unreadableEntry the entry at which the replica has stopped because its build cannot read
-   *     the entry, and why
+   * @param stop why the replica has stopped, if it has
    */
   public record Member(
       PeerId peer,
@@ -60,7 +60,7 @@ public record GroupOverview(
       OptionalLong match,
       OptionalLong applied,
       OptionalLong lag,
-      Optional<String> unreadableEntry) {}
+      Optional<ReplicaStop> stop) {}
 
   /** The role of a member in its group. */
   public enum MemberRole {
@@ -120,7 +120,7 @@ public record GroupOverview(
           none,
           none,
           none,
-          answer.get().unreadableEntry());
+          answer.get().stopOfAnyBuild());
     }
     Optional<Long> match = leader.flatMap(it -> matchOf(peer, it));
     return new Member(

@@ -5,6 +5,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.ReplicaStop;
+import dev.mesh.protocols.directory.ReplicaStop.Cause;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.List;
 import java.util.Optional;
@@ -43,12 +45,35 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
    * The status of a replica, whatever its role.
    *
    * @param status empty if the replica cannot be read
-   * @param unreadableEntry present if the replica has stopped at a committed entry that its build
-   *     cannot read; says which entry, and why
+   * @param unreadableEntry for older builds: present if the replica has stopped and must be kept
+   * @param stop why the replica has stopped; absent from older builds, see {@link #stopOfAnyBuild}
    */
   record ReplicaStatus(
-      PeerId replica, Optional<GroupStatus> status, Optional<String> unreadableEntry)
-      implements WireMessage {}
+      PeerId replica,
+      Optional<GroupStatus> status,
+      Optional<String> unreadableEntry,
+      Optional<ReplicaStop> stop)
+      implements WireMessage {
+    public static ReplicaStatus running(GroupStatus status) {
+      return new ReplicaStatus(
+          status.replica(), Optional.of(status), Optional.empty(), Optional.empty());
+    }
+
+    public static ReplicaStatus stopped(PeerId replica, ReplicaStop stop) {
+      Optional<String> whyKept =
+          Optional.of(stop.reason()).filter(any -> stop.cause() != Cause.DAMAGE);
+      return new ReplicaStatus(replica, Optional.empty(), whyKept, Optional.of(stop));
+    }
+
+    /** Returns why the replica has stopped, as far as its build says; empty if it runs. */
+    public Optional<ReplicaStop> stopOfAnyBuild() {
+      if (status.isPresent() || stop.isPresent()) {
+        return stop;
+      }
+      Cause cause = unreadableEntry.isPresent() ? Cause.UNREADABLE_ENTRY : Cause.UNKNOWN;
+      return Optional.of(ReplicaStop.of(cause, unreadableEntry.orElse("")));
+    }
+  }
 
   /** Changes the group's members. The leader answers once the change is committed. */
   record Reconfigure(GroupId group, Membership next, ActorRef<AdminReply> replyTo)

@@ -3,17 +3,24 @@ package dev.mesh.peer.operations;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.groups.admin.GroupOverview.Member;
-import dev.mesh.groups.admin.GroupOverview.MemberRole;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Quorum;
 import dev.mesh.protocols.directory.Diagnosis;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.GroupCheck;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.LedgerStall;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.task.RunningHandler;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -65,7 +72,7 @@ public final class HealthCheck {
    */
   public CompletionStage<Diagnosis> diagnose() {
     Directory now = directory.get();
-    Map<PeerId, PeerCheck> answers = new ConcurrentHashMap<>();
+    Map<PeerId, PeerHealthActor.Answer> answers = new ConcurrentHashMap<>();
     CompletableFuture<?>[] asked =
         Stream.concat(Stream.of(self), now.peers().keySet().stream())
             .distinct()
@@ -76,10 +83,37 @@ public final class HealthCheck {
         .overview()
         .thenCombine(
             CompletableFuture.allOf(asked),
-            (overviews, done) ->
-                StoppedReplicas.addTo(
-                    Diagnosis.of(now, answers, overviews.stream().map(HealthCheck::check).toList()),
-                    overviews));
+            (overviews, done) -> diagnose(now, answers.values(), overviews));
+  }
+
+  static Diagnosis diagnose(
+      Directory mesh, Collection<PeerHealthActor.Answer> answers, List<GroupOverview> groups) {
+    Map<PeerId, PeerCheck> checks = new HashMap<>();
+    answers.forEach(it -> checks.put(it.peer(), it.check()));
+    List<LedgerStall> reports = answers.stream().flatMap(it -> it.stalls().stream()).toList();
+    Map<Integer, Finding> stalls = new HashMap<>();
+    for (GroupOverview group : groups) {
+      int ledger = mesh.ledgers().indexOf(group.group());
+      if (ledger >= 0) {
+        stallOf(ledger, group, mesh, reports).ifPresent(it -> stalls.put(ledger, it));
+      }
+    }
+    return Diagnosis.of(mesh, checks, groups.stream().map(HealthCheck::check).toList())
+        .withCauses(StoppedReplicas.findings(mesh, groups), stalls);
+  }
+
+  /** Returns why a ledger makes no progress, unless a lack of peers explains it. */
+  private static Optional<Finding> stallOf(
+      int ledger, GroupOverview group, Directory mesh, List<LedgerStall> reports) {
+    int voters = voters(group, voter -> true).size();
+    boolean hasLeader = group.leader().isPresent();
+    if (!hasLeader && !Quorum.isMajority(voters(group, HealthCheck::isRunning).size(), voters)) {
+      return StoppedReplicas.findings(mesh, List.of(group)).stream().findFirst();
+    }
+    return reports.stream()
+        .filter(it -> it.ledger() == ledger)
+        .min(Comparator.comparing(LedgerStall::cause).thenComparing(LedgerStall::peer))
+        .map(LedgerStall::finding);
   }
 
   /** Asks a peer for the state of a task's handler. The stage does not fail. */
@@ -95,7 +129,7 @@ public final class HealthCheck {
         .orElse(CompletableFuture.completedStage(RunningHandler.NONE));
   }
 
-  private CompletableFuture<Optional<PeerCheck>> ask(PeerId peer) {
+  private CompletableFuture<Optional<PeerHealthActor.Answer>> ask(PeerId peer) {
     Optional<ActorRef<PeerHealthActor.Ask>> there = refs.at(peer, PeerActor.CONDITION);
     if (there.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
@@ -103,8 +137,7 @@ public final class HealthCheck {
     return calls
         .<PeerHealthActor.Ask, PeerHealthActor.Answer>ask(
             there.get(), PeerHealthActor.Ask::new, timeout)
-        .handle(
-            (answer, timedOut) -> Optional.ofNullable(answer).map(PeerHealthActor.Answer::check))
+        .handle((answer, timedOut) -> Optional.ofNullable(answer))
         .toCompletableFuture();
   }
 
@@ -114,7 +147,8 @@ public final class HealthCheck {
         overview.leader(),
         voters(overview, voter -> true),
         voters(overview, HealthCheck::isUpToDate),
-        voters(overview, HealthCheck::isDamaged));
+        voters(overview, HealthCheck::isDamaged),
+        overview.members().stream().anyMatch(it -> it.stop().isPresent() && !isDamaged(it)));
   }
 
   private static Set<PeerId> voters(GroupOverview overview, Predicate<Member> condition) {
@@ -126,15 +160,17 @@ public final class HealthCheck {
   }
 
   private static boolean isUpToDate(Member voter) {
-    return voter.reachable() && !isUnreadable(voter) && voter.lag().orElse(0) <= MAX_LAG;
+    return isRunning(voter) && voter.lag().orElse(0) <= MAX_LAG;
   }
 
-  /** A replica that only waits for another build has intact data, and must not be given up. */
+  private static boolean isRunning(Member voter) {
+    return voter.reachable() && voter.stop().isEmpty();
+  }
+
+  /**
+   * A replica that has stopped for any other reason may have sound data, and must not be given up.
+   */
   private static boolean isDamaged(Member voter) {
-    return isUnreadable(voter) && voter.unreadableEntry().isEmpty();
-  }
-
-  private static boolean isUnreadable(Member voter) {
-    return voter.role().equals(Optional.of(MemberRole.UNREADABLE));
+    return voter.stop().filter(it -> it.cause() == ReplicaStop.Cause.DAMAGE).isPresent();
   }
 }

@@ -10,6 +10,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
 import dev.mesh.protocols.directory.LeaderLoad;
+import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.security.PeerKeys;
 import dev.mesh.task.service.AttemptCounts;
 import java.io.IOException;
@@ -21,8 +22,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -30,7 +33,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Answers {@link HealthCheck}: whether this peer takes work, the state of its disk and certificate,
- * whether it limits the rate of tasks, and whether handlers hang.
+ * whether it limits the rate of tasks, whether handlers hang, and whether ledgers stall.
  */
 public final class PeerHealthActor {
   /** The used share of the disk above which the peer warns. */
@@ -67,11 +70,19 @@ public final class PeerHealthActor {
   /** A question from any peer, this one included. */
   public record Ask(ActorRef<Answer> replyTo) implements WireMessage {}
 
-  record Answer(PeerId peer, PeerCheck check) implements WireMessage {}
+  record Answer(PeerId peer, PeerCheck check, List<LedgerStall> stalls) implements WireMessage {
+    Answer {
+      stalls = Objects.requireNonNullElse(stalls, List.of()); // absent from older builds
+    }
+  }
 
   /** Creates the actor. It reads the disk's free space, so its dispatcher must allow blocking. */
   public static Behavior<Ask> create(
-      PeerState state, Store store, Optional<PeerKeys> keys, Shards shards) {
+      PeerState state,
+      Store store,
+      Optional<PeerKeys> keys,
+      Shards shards,
+      Supplier<List<LedgerStall>> stalls) {
     return Behaviors.setup(
             context -> {
               CompletableFuture<EventLoop> loop = EventLoop.of(context.getSystem());
@@ -81,7 +92,7 @@ public final class PeerHealthActor {
                   timers -> {
                     timers.startTimerWithFixedDelay(Sample.NOW, SAMPLE_INTERVAL);
                     return Behaviors.receive(Object.class)
-                        .onMessage(Ask.class, actor::answer)
+                        .onMessage(Ask.class, ask -> actor.answer(ask, stalls.get()))
                         .onMessageEquals(Sample.NOW, () -> actor.sample(loop.join()))
                         .build();
                   });
@@ -89,8 +100,8 @@ public final class PeerHealthActor {
         .narrow();
   }
 
-  private Behavior<Object> answer(Ask ask) {
-    ask.replyTo().tell(new Answer(state.self(), check()));
+  private Behavior<Object> answer(Ask ask, List<LedgerStall> stalls) {
+    ask.replyTo().tell(new Answer(state.self(), check(), stalls));
     return Behaviors.same();
   }
 

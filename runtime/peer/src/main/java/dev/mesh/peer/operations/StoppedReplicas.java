@@ -1,52 +1,66 @@
 package dev.mesh.peer.operations;
 
 import dev.mesh.groups.admin.GroupOverview;
-import dev.mesh.protocols.GroupId;
+import dev.mesh.groups.admin.GroupOverview.Member;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.ReplicaStop;
+import dev.mesh.protocols.directory.ReplicaStop.Cause;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
-/** Reports the replicas that have stopped at a committed entry that their build cannot read. */
+/** Reports the replicas that have stopped, and whose data must be kept. */
 final class StoppedReplicas {
-  private record Stop(GroupId group, String reason) {}
+  private record Stop(GroupOverview group, ReplicaStop why) {}
 
   private StoppedReplicas() {}
 
-  /** Returns the diagnosis with one more problem for each peer that has such replicas. */
-  static Diagnosis addTo(Diagnosis mesh, List<GroupOverview> groups) {
-    Map<PeerId, List<Stop>> byPeer = new TreeMap<>();
+  /** Returns a finding for each fault of a rule, and then one for each peer with other stops. */
+  static List<Finding> findings(Directory mesh, List<GroupOverview> groups) {
+    Map<Stop, List<PeerId>> faults = new LinkedHashMap<>();
+    Map<PeerId, List<Stop>> others = new TreeMap<>();
     for (GroupOverview group : groups) {
-      for (GroupOverview.Member member : group.members()) {
-        member
-            .unreadableEntry()
-            .map(reason -> new Stop(group.group(), reason))
-            .ifPresent(
-                it -> byPeer.computeIfAbsent(member.peer(), any -> new ArrayList<>()).add(it));
+      for (Member member : group.members()) {
+        Optional<ReplicaStop> why = member.stop().filter(it -> it.cause() != Cause.DAMAGE);
+        if (why.isPresent() && why.get().cause() == Cause.FAULT) {
+          faults
+              .computeIfAbsent(new Stop(group, why.get()), any -> new ArrayList<>())
+              .add(member.peer());
+        } else if (why.isPresent()) {
+          others
+              .computeIfAbsent(member.peer(), any -> new ArrayList<>())
+              .add(new Stop(group, why.get()));
+        }
       }
     }
-    List<Finding> problems = new ArrayList<>();
-    byPeer.forEach((peer, stops) -> problems.add(finding(peer, stops)));
-    problems.addAll(mesh.problems()); // these may only be the consequences
-    boolean isDegraded = mesh.status() == Diagnosis.Status.HEALTHY && !problems.isEmpty();
-    return new Diagnosis(
-        isDegraded ? Diagnosis.Status.DEGRADED : mesh.status(),
-        problems,
-        mesh.warnings(),
-        mesh.stopRisk(),
-        mesh.shards());
+    List<Finding> findings = new ArrayList<>();
+    faults.forEach((stop, peers) -> findings.add(finding(stop, peers, mesh)));
+    others.forEach((peer, stops) -> findings.add(finding(stops, peer, mesh)));
+    return findings;
   }
 
-  private static Finding finding(PeerId peer, List<Stop> stops) {
-    Stop first = stops.get(0);
-    String more = stops.size() == 1 ? "" : "; " + stops.size() + " of its replicas have stopped so";
-    return new Finding(
-        "%s has stopped its replica of Raft group %s: %s%s"
-            .formatted(peer, first.group().value(), first.reason(), more),
-        "restart %s with a build that knows the command, usually the build of the other peers; keep its data folder"
-            .formatted(peer));
+  /** Returns whether a replica of the group has applied an entry. */
+  static boolean isPassed(GroupOverview group, long index) {
+    return group.members().stream()
+        .anyMatch(
+            it ->
+                it.applied().orElse(0) >= index
+                    || it.stop().map(ReplicaStop::index).orElse(0L) > index);
+  }
+
+  private static Finding finding(Stop stop, List<PeerId> peers, Directory mesh) {
+    return stop.why()
+        .finding(stop.group().group(), peers, mesh, isPassed(stop.group(), stop.why().index()));
+  }
+
+  private static Finding finding(List<Stop> stops, PeerId peer, Directory mesh) {
+    Finding first = finding(stops.get(0), List.of(peer), mesh);
+    String more = stops.size() == 1 ? "" : "; " + stops.size() + " of its replicas have stopped";
+    return new Finding(first.what() + more, first.remedy());
   }
 }

@@ -37,7 +37,8 @@ final class FullKinds {
     problems.add(finding(kinds, "its new tasks are refused"));
     Diagnosis.Status status =
         mesh.status() == Diagnosis.Status.HEALTHY ? Diagnosis.Status.DEGRADED : mesh.status();
-    return new Diagnosis(status, problems, mesh.warnings(), mesh.stopRisk(), mesh.shards());
+    return new Diagnosis(
+        status, problems, mesh.warnings(), mesh.stopRisk(), mesh.shards(), mesh.stalls());
   }
 
   /** Names the first kind, and counts the others. */

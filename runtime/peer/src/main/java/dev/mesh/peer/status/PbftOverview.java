@@ -57,7 +57,8 @@ public record PbftOverview(List<PbftGroup> groups, EvidenceLog evidence) {
         problems,
         warnings,
         mesh.stopRisk().or(() -> risk),
-        mesh.shards());
+        mesh.shards(),
+        mesh.stalls());
   }
 
   private static Optional<Finding> divergence(PbftGroup group) {

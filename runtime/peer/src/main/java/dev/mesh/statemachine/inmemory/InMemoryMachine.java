@@ -109,14 +109,15 @@ public final class InMemoryMachine implements StateMachine {
     return answers;
   }
 
-  /** An exception is the only way for a machine to say that it does not know a command. */
+  /** An exception is the only way for an application to say that it does not know a command. */
   private Bytes applyOne(Bytes command) {
     try {
       return Errors.contain(() -> machine.apply(command));
     } catch (MalformedException e) {
       throw e;
     } catch (RuntimeException e) {
-      throw new UnreadableCommandException("the machine has thrown " + e, e);
+      boolean isOurs = machine instanceof NumberedMachine;
+      throw isOurs ? e : new UnreadableCommandException("the machine has thrown " + e, e);
     }
   }
 

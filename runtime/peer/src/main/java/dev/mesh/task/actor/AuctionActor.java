@@ -175,6 +175,7 @@ final class AuctionActor extends BatchingActor {
 
   @Override
   protected void tick() {
+    host.checkProgress();
     host.desk()
         .ifPresent(
             desk -> {

@@ -3,6 +3,7 @@ package dev.mesh.task.actor;
 import dev.mesh.callbacks.Callbacks;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.CallQueues;
@@ -74,6 +75,7 @@ final class CallsActor extends BatchingActor {
   private void receive(TaskMessage.Received message) {
     if (message.frame() instanceof TaskFrame.Answers it) {
       long now = MeshClock.monotonicMillis();
+      router.callsTo(message.ledger()).onProgress();
       for (Answer answer : it.answers()) {
         calls.answered(message.ledger(), answer, now);
         if (answer instanceof Answer.Refused refused) {
@@ -95,9 +97,16 @@ final class CallsActor extends BatchingActor {
         if (!next.isEmpty()) {
           router.send(leader.get(), ledger, new TaskFrame.Calls(next));
         }
+        if (next.stream().anyMatch(CallsActor::isAnsweredAtOnce)) { // repeated until it is answered
+          router.callsTo(ledger).onWaiting(LedgerStall.Cause.NO_ANSWER, "");
+        }
       }
     }
     callers.complete();
+  }
+
+  private static boolean isAnsweredAtOnce(Call call) {
+    return !call.waits() && !(call instanceof Call.Deliver);
   }
 
   @Override

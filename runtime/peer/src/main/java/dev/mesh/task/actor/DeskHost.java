@@ -5,6 +5,7 @@ import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.directory.LedgerStall.Cause;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Moment;
@@ -33,6 +34,7 @@ final class DeskHost implements LeaderService {
   private final TaskMachine machine;
   private final DeskSettings settings;
   private final RandomSource random = new SplittableRandom()::nextInt;
+  private final StallWatch watch = new StallWatch();
   private Runnable wake = () -> {};
   private Optional<Desk> desk = Optional.empty();
 
@@ -62,6 +64,7 @@ final class DeskHost implements LeaderService {
   /** Drops the desk of an auction that has failed or stopped. */
   void detach() {
     wake = () -> {};
+    log.ifPresent(leading -> watch.onWaiting(Cause.FAULT, ""));
     closeDesk();
   }
 
@@ -77,6 +80,7 @@ final class DeskHost implements LeaderService {
   @Override
   public void end() {
     log = Optional.empty();
+    watch.onProgress();
     closeDesk();
   }
 
@@ -108,6 +112,18 @@ final class DeskHost implements LeaderService {
   /** Returns the desk; empty while another replica leads. */
   Optional<Desk> desk() {
     return desk;
+  }
+
+  /** Returns the watch on the entries of this leader. Thread-safe. */
+  StallWatch watch() {
+    return watch;
+  }
+
+  /** Tells the watch if entries are under way. Call this on each tick. */
+  void checkProgress() {
+    if (unsettled > 0) {
+      watch.onWaiting(Cause.NOT_COMMITTED, "");
+    }
   }
 
   /** Returns the Raft term in which the desk was created. */
@@ -169,6 +185,7 @@ final class DeskHost implements LeaderService {
       if (isCurrent()) {
         proposing = false;
         proposer.putBack();
+        watch.onWaiting(Cause.NO_ROOM, why);
       } else {
         wake.run();
       }
@@ -184,6 +201,7 @@ final class DeskHost implements LeaderService {
           maxBytes);
       settle();
       closeDesk();
+      watch.onWaiting(Cause.FAULT, "");
       paused = true;
       EventLoop.current().schedule(DeskHost.this::endPause, PAUSE_NANOS);
     }
@@ -191,6 +209,7 @@ final class DeskHost implements LeaderService {
     @Override
     public void applied(Bytes verdicts) {
       settle();
+      watch.onProgress();
       if (isCurrent()) {
         proposer.committed(verdicts);
       }

@@ -9,6 +9,7 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.desk.Desk;
@@ -16,6 +17,8 @@ import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.TaskSettings;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -169,6 +172,22 @@ public final class TaskActors {
   /** Returns the leader of a ledger in the latest term that this peer has heard of. */
   public Optional<PeerId> leaderOf(int ledger) {
     return router.leaderOf(ledger);
+  }
+
+  /**
+   * Returns the ledgers that make no progress, as this peer sees them as a leader or as a caller.
+   */
+  public List<LedgerStall> stalls() {
+    List<GroupId> groups = peer.directory().get().ledgers();
+    List<LedgerStall> stalls = new ArrayList<>();
+    for (int ledger = 0; ledger < groups.size(); ledger++) {
+      DeskHost host = replicas.get(groups.get(ledger));
+      if (host != null) {
+        host.watch().stall(peer.self(), ledger).ifPresent(stalls::add);
+      }
+      router.callsTo(ledger).stall(peer.self(), ledger).ifPresent(stalls::add);
+    }
+    return stalls;
   }
 
   /** Gives the auctions the current hash ring. Call this method when peers have joined or left. */

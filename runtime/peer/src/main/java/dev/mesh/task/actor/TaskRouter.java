@@ -21,6 +21,7 @@ final class TaskRouter {
   private final TaskActors.Environment peer;
   private final Map<Integer, ActorRef<TaskMessage>> auctions = new ConcurrentHashMap<>();
   private final Map<Integer, Leader> leaders = new ConcurrentHashMap<>();
+  private final Map<Integer, StallWatch> watches = new ConcurrentHashMap<>();
   private volatile Optional<Callers> callers = Optional.empty();
 
   TaskRouter(TaskActors.Environment peer) {
@@ -41,6 +42,11 @@ final class TaskRouter {
 
   Optional<PeerId> leaderOf(int ledger) {
     return Optional.ofNullable(leaders.get(ledger)).map(Leader::peer);
+  }
+
+  /** Returns the watch on this peer's calls to a ledger. */
+  StallWatch callsTo(int ledger) {
+    return watches.computeIfAbsent(ledger, any -> new StallWatch());
   }
 
   void tellWorker(TaskMessage message) {

@@ -54,12 +54,7 @@ class GroupOverviewTest {
         GROUP,
         "",
         FIRST,
-        Arrays.stream(answers)
-            .map(
-                status ->
-                    new GroupCall.ReplicaStatus(
-                        status.replica(), Optional.of(status), Optional.empty()))
-            .toList());
+        Arrays.stream(answers).map(status -> GroupCall.ReplicaStatus.running(status)).toList());
   }
 
   @Test
@@ -114,7 +109,9 @@ class GroupOverviewTest {
             GROUP,
             "",
             FIRST,
-            List.of(new GroupCall.ReplicaStatus(B, Optional.empty(), Optional.empty())));
+            List.of(
+                new GroupCall.ReplicaStatus(
+                    B, Optional.empty(), Optional.empty(), Optional.empty())));
     Member unreadable = group.members().get(1);
     assertEquals(Optional.of(MemberRole.UNREADABLE), unreadable.role());
     assertTrue(unreadable.reachable());

@@ -8,6 +8,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.raft.FollowerStatus;
 import dev.mesh.protocols.raft.Role;
 import dev.mesh.protocols.raft.log.Membership;
@@ -66,8 +67,8 @@ class GroupCallWireTest {
         new GroupCall.Read(GROUP, IDS, caller),
         new GroupCall.Query(GROUP, 3, 9, BYTES, caller),
         new GroupCall.GetReplicaStatus(GROUP, inspector),
-        new GroupCall.ReplicaStatus(A, Optional.of(STATUS), Optional.empty()),
-        new GroupCall.ReplicaStatus(B, Optional.empty(), Optional.of("it cannot read entry 7")),
+        GroupCall.ReplicaStatus.running(STATUS),
+        GroupCall.ReplicaStatus.stopped(B, ReplicaStop.fault("an error", 7, Optional.of("task"))),
         new GroupCall.Reconfigure(GROUP, MEMBERS, admin),
         new GroupCall.Transfer(GROUP, B, admin),
         new GroupCall.GetLeaderStatus(GROUP, admin),

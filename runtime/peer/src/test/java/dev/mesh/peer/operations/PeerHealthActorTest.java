@@ -14,6 +14,7 @@ import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.Diagnosis.PeerCheck;
+import dev.mesh.protocols.directory.LedgerStall;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,9 @@ class PeerHealthActorTest {
   @Test
   void reportsWhyAPeerTakesNoWork() {
     ActorRef<PeerHealthActor.Ask> actor =
-        kit.spawn(PeerHealthActor.create(updates.state(), store, Optional.empty(), new Shards()));
+        kit.spawn(
+            PeerHealthActor.create(
+                updates.state(), store, Optional.empty(), new Shards(), List::of));
     assertTrue(trouble(actor).orElseThrow().what().startsWith("self is starting"));
     updates.publish(
         new ConditionChanged(PeerMode.READ_ONLY, "only 1 of 3 registered peers are in reach"));
@@ -67,7 +70,8 @@ class PeerHealthActorTest {
         new PeerHealthActor.Answer(
             SELF,
             new PeerCheck(
-                Optional.of(new Finding("what", "remedy")), List.of(), Map.of("hash", 43)));
+                Optional.of(new Finding("what", "remedy")), List.of(), Map.of("hash", 43)),
+            List.of(new LedgerStall(SELF, 0, LedgerStall.Cause.NO_ROOM, 31, "full")));
     Serialization serialization = SerializationExtension.get(Adapter.toClassic(kit.system()));
     MeshSerializer serializer = (MeshSerializer) serialization.serializerFor(answer.getClass());
     byte[] bytes = serializer.toBinary(answer);

@@ -1,11 +1,12 @@
 package dev.mesh.http.api;
 
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Discard;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Changes that an operator makes to the registry of peers. Stages fail with {@link Problem}s.
- * Implementations are thread-safe and do not block.
+ * Changes that an operator makes to the directory, such as to the registry of peers. Stages fail
+ * with {@link Problem}s. Implementations are thread-safe and do not block.
  */
 public interface RegistryApi {
   /**
@@ -31,6 +32,9 @@ public interface RegistryApi {
    * directory that contains the change.
    */
   CompletionStage<Directory> holdLevel(boolean held);
+
+  /** Takes a task out on which a rule of its ledger has thrown. */
+  CompletionStage<Discard> discard(String task);
 
   /**
    * The peer's new state in the registry.

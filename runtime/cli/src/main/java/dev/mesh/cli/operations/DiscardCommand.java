@@ -1,0 +1,29 @@
+package dev.mesh.cli.operations;
+
+import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
+import dev.mesh.client.Urls;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code mesh discard ID}: takes out a task that has stopped its ledger. */
+@Command(
+    name = "discard",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Take out a task on which a rule of the program has failed, so that all other tasks go on.",
+      "The task fails, and loses its payload and its steps. 'mesh status' names such a task."
+    })
+public final class DiscardCommand implements Runnable {
+  @Mixin private ClientOptions mesh;
+
+  @Parameters(paramLabel = "ID", description = "The task's id.")
+  private String id;
+
+  @Override
+  public void run() {
+    String path = "/v1/tasks/%s/discard".formatted(Urls.encode(id));
+    mesh.printMessage(mesh.client().post(path, Console.MAPPER.createObjectNode()));
+  }
+}
