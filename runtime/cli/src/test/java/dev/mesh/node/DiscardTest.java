@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class DiscardTest {
   private static final List<String> MEMBERS = List.of("a", "b", "c");
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path folder;
 
@@ -81,14 +81,19 @@ class DiscardTest {
         .tasks()
         .handle(
             id,
-            Object.class,
+            Integer.class,
             input -> CompletableFuture.completedStage("poison(%s)".formatted(id)));
     submit(name, id, id);
+    until(() -> MEMBERS.stream().anyMatch(it -> hasStoppedAt(it, id)));
+  }
+
+  private boolean hasStoppedAt(String name, String task) {
+    return get(name, "/v1/health").path("detail").asText().contains("task '%s'".formatted(task));
   }
 
   /** Submits a task, and does not wait for the answer, which a fault may overtake. */
   private void submit(String name, String id, String kind) {
-    peers.get(name).mesh().tasks().enqueue(Task.of(kind).id(id));
+    peers.get(name).mesh().tasks().enqueue(Task.of(kind, 1).id(id));
   }
 
   private void assertBlamesTheProgram(String name, String task) {
@@ -105,10 +110,7 @@ class DiscardTest {
 
   private void assertDoctorNames(String task) {
     String stopped =
-        MEMBERS.stream()
-            .filter(it -> get(it, "/v1/health").path("detail").asText().contains(task))
-            .findFirst()
-            .orElseThrow();
+        MEMBERS.stream().filter(it -> hasStoppedAt(it, task)).findFirst().orElseThrow();
     assertHas(
         "mesh discard " + task, TestNode.command(1, "doctor", "--data=" + folder.resolve(stopped)));
   }
@@ -144,7 +146,7 @@ class DiscardTest {
   private String statusAt(String name, int exitCode, Predicate<String> isWanted) {
     return await()
         .atMost(TIMEOUT)
-        .ignoreExceptionsMatching(failure -> true)
+        .ignoreException(AssertionError.class)
         .until(() -> peers.get(name).run(exitCode, "status"), isWanted);
   }
 
