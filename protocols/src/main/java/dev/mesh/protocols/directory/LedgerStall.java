@@ -30,9 +30,8 @@ public record LedgerStall(PeerId peer, int ledger, Cause cause, long seconds, St
     return switch (cause) {
       case FAULT ->
           new Finding(
-              what
-                  + "the program is at fault at its leader %s, and the data is sound"
-                      .formatted(peer),
+              "ledger %d has made little or no progress for %d s: its leader %s fails again and again; the program is at fault, and the data is sound"
+                  .formatted(ledger, seconds, peer),
               "keep all data folders, and report the error in the log of %s; stop the workers of the task that causes it, or restart with a corrected build"
                   .formatted(peer));
       case NO_ROOM ->

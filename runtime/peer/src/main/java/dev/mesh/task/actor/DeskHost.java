@@ -4,7 +4,9 @@ import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.LedgerStall.Cause;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
@@ -35,6 +37,10 @@ final class DeskHost implements LeaderService {
   private final DeskSettings settings;
   private final RandomSource random = new SplittableRandom()::nextInt;
   private final StallWatch watch = new StallWatch();
+
+  /** Watches desks that fail again and again. A few entries between the failures do not count. */
+  private final StallWatch faults = new StallWatch();
+
   private Runnable wake = () -> {};
   private Optional<Desk> desk = Optional.empty();
 
@@ -64,7 +70,7 @@ final class DeskHost implements LeaderService {
   /** Drops the desk of an auction that has failed or stopped. */
   void detach() {
     wake = () -> {};
-    log.ifPresent(leading -> watch.onWaiting(Cause.FAULT, ""));
+    log.ifPresent(leading -> faults.onWaiting(Cause.FAULT, ""));
     closeDesk();
   }
 
@@ -114,9 +120,9 @@ final class DeskHost implements LeaderService {
     return desk;
   }
 
-  /** Returns the watch on the entries of this leader. Thread-safe. */
-  StallWatch watch() {
-    return watch;
+  /** Returns why the ledger makes no progress under this leader, if it makes none. Thread-safe. */
+  Optional<LedgerStall> stall(PeerId self, int ledger) {
+    return faults.stall(self, ledger).or(() -> watch.stall(self, ledger));
   }
 
   /** Tells the watch if entries are under way. Call this on each tick. */
@@ -201,7 +207,7 @@ final class DeskHost implements LeaderService {
           maxBytes);
       settle();
       closeDesk();
-      watch.onWaiting(Cause.FAULT, "");
+      faults.onWaiting(Cause.FAULT, "");
       paused = true;
       EventLoop.current().schedule(DeskHost.this::endPause, PAUSE_NANOS);
     }

@@ -183,7 +183,7 @@ public final class TaskActors {
     for (int ledger = 0; ledger < groups.size(); ledger++) {
       DeskHost host = replicas.get(groups.get(ledger));
       if (host != null) {
-        host.watch().stall(peer.self(), ledger).ifPresent(stalls::add);
+        host.stall(peer.self(), ledger).ifPresent(stalls::add);
       }
       router.callsTo(ledger).stall(peer.self(), ledger).ifPresent(stalls::add);
     }
