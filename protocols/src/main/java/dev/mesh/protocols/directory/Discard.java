@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public record Discard(GroupId ledger, long index, String task) {
   /** The feature level from which a directory may have discards. */
-  public static final int LEVEL = 2;
+  public static final int LEVEL = Build.LEVEL_2;
 
   /** The most discards in a directory, which must fit into one message. */
   public static final int MAX = 200;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.directory.Discard;
@@ -121,7 +122,7 @@ class DiscardTest {
     until(() -> get(name, "/v1/tasks/" + task).path("status").asText().equals("failed"));
     assertHas("discarded", get(name, "/v1/tasks/" + task).path("error"));
     assertEquals("queued", get(name, "/v1/tasks/waiting").path("status").asText());
-    peer.run(0, "submit echo 1 --wait=60s");
+    peer.run(0, "submit --kind=echo --wait=60s");
   }
 
   private void assertBackupRestores() {
@@ -146,7 +147,8 @@ class DiscardTest {
   private String statusAt(String name, int exitCode, Predicate<String> isWanted) {
     return await()
         .atMost(TIMEOUT)
-        .ignoreException(AssertionError.class)
+        .ignoreExceptionsMatching(
+            failure -> failure instanceof AssertionError || failure instanceof ClientException)
         .until(() -> peers.get(name).run(exitCode, "status"), isWanted);
   }
 

@@ -2,13 +2,10 @@ package dev.mesh.node;
 
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Build;
-import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.AbstractExtensionId;
@@ -33,11 +30,7 @@ public final class FaultyBuild extends AbstractExtensionId<FaultyBuild>
 
   @Override
   public FaultyBuild createExtension(ExtendedActorSystem system) {
-    FeatureGate gate = FeatureGate.get(system);
-    int level = Math.max(Discard.LEVEL, FeatureGate.THIS_BUILD.maxLevel());
-    gate.imitate(
-        new Build("faulty", FeatureGate.THIS_BUILD.minLevel(), level), UnaryOperator.identity());
-    gate.imitate(FaultyBuild::apply);
+    FeatureGate.get(system).imitate(FaultyBuild::apply);
     return this;
   }
 

@@ -19,6 +19,19 @@ class AlertTextTest {
   }
 
   @Test
+  void leavesOutAnAlertThatIsPrintedAsAProblem() {
+    ObjectNode status = Console.MAPPER.createObjectNode();
+    status.putArray("problems").addObject().put("what", "ledger 0 stands still");
+    status
+        .putArray("alerts")
+        .addObject()
+        .put("type", "stalled-ledger")
+        .put("what", "ledger 0 stands still");
+
+    assertEquals(List.of(), AlertText.lines(status, it -> it));
+  }
+
+  @Test
   void printsNothingWithoutAlerts() {
     assertEquals(List.of(), AlertText.lines(status, it -> it));
   }

@@ -9,6 +9,7 @@ import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.directory.ReplicaStop.Cause;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -54,6 +55,10 @@ public sealed interface GroupCall extends WireMessage, GroupMessage {
       Optional<String> unreadableEntry,
       Optional<ReplicaStop> stop)
       implements WireMessage {
+    public ReplicaStatus {
+      stop = Objects.requireNonNullElse(stop, Optional.empty());
+    }
+
     public static ReplicaStatus running(GroupStatus status) {
       return new ReplicaStatus(
           status.replica(), Optional.of(status), Optional.empty(), Optional.empty());

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,10 +37,10 @@ final class DeskHost implements LeaderService {
   private final TaskMachine machine;
   private final DeskSettings settings;
   private final RandomSource random = new SplittableRandom()::nextInt;
-  private final StallWatch watch = new StallWatch();
+  private final StallWatch watch;
 
   /** Watches desks that fail again and again. A few entries between the failures do not count. */
-  private final StallWatch faults = new StallWatch();
+  private final StallWatch faults;
 
   private Runnable wake = () -> {};
   private Optional<Desk> desk = Optional.empty();
@@ -57,7 +58,12 @@ final class DeskHost implements LeaderService {
 
   private long lastEntryAt;
 
-  DeskHost(TaskMachine machine, DeskSettings settings) {
+  /**
+   * @param millis the monotonic clock by which stalls are measured
+   */
+  DeskHost(TaskMachine machine, DeskSettings settings, LongSupplier millis) {
+    this.watch = new StallWatch(millis);
+    this.faults = new StallWatch(millis);
     this.machine = machine;
     this.settings = settings;
   }
@@ -127,7 +133,7 @@ final class DeskHost implements LeaderService {
 
   /** Tells the watch if entries are under way. Call this on each tick. */
   void checkProgress() {
-    if (unsettled > 0) {
+    if (log.isPresent() && unsettled > 0) {
       watch.onWaiting(Cause.NOT_COMMITTED, "");
     }
   }

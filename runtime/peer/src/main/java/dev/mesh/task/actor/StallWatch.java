@@ -1,6 +1,5 @@
 package dev.mesh.task.actor;
 
-import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.LedgerStall.Cause;
@@ -28,10 +27,6 @@ final class StallWatch {
 
   private final LongSupplier millis;
   private volatile Optional<Wait> wait = Optional.empty();
-
-  StallWatch() {
-    this(MeshClock::monotonicMillis);
-  }
 
   StallWatch(LongSupplier millis) {
     this.millis = millis;

@@ -1,5 +1,6 @@
 package dev.mesh.task.actor;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.lock.Locks;
 import dev.mesh.persistence.OpenCalls;
@@ -147,7 +148,7 @@ public final class TaskActors {
 
   /** Returns the service that works beside a new replica of a ledger while the replica leads. */
   public LeaderService addReplica(GroupId group, TaskMachine machine) {
-    DeskHost host = new DeskHost(machine, settings.ledger());
+    DeskHost host = new DeskHost(machine, settings.ledger(), MeshClock::monotonicMillis);
     replicas.put(group, host);
     onReplicasChanged();
     return host;

@@ -1,5 +1,6 @@
 package dev.mesh.task.actor;
 
+import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
 import java.util.Map;
@@ -46,7 +47,7 @@ final class TaskRouter {
 
   /** Returns the watch on this peer's calls to a ledger. */
   StallWatch callsTo(int ledger) {
-    return watches.computeIfAbsent(ledger, any -> new StallWatch());
+    return watches.computeIfAbsent(ledger, any -> new StallWatch(MeshClock::monotonicMillis));
   }
 
   void tellWorker(TaskMessage message) {

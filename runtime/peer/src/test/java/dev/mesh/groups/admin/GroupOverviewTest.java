@@ -10,6 +10,7 @@ import dev.mesh.groups.calls.GroupCall;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.raft.FollowerStatus;
 import dev.mesh.protocols.raft.Role;
 import dev.mesh.protocols.raft.log.Membership;
@@ -114,6 +115,10 @@ class GroupOverviewTest {
                     B, Optional.empty(), Optional.empty(), Optional.empty())));
     Member unreadable = group.members().get(1);
     assertEquals(Optional.of(MemberRole.UNREADABLE), unreadable.role());
+    assertEquals(
+        ReplicaStop.Cause.UNKNOWN,
+        unreadable.stop().orElseThrow().cause(),
+        "an older build has answered");
     assertTrue(unreadable.reachable());
   }
 

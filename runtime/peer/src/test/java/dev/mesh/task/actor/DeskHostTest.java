@@ -1,0 +1,117 @@
+package dev.mesh.task.actor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.groups.calls.LeaderService;
+import dev.mesh.groups.link.EventLoop;
+import dev.mesh.persistence.machine.tasks.TaskMachine;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.LedgerStall;
+import dev.mesh.protocols.directory.LedgerStall.Cause;
+import dev.mesh.protocols.directory.Ring;
+import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Moment;
+import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what a ledger's leader reports when its log does not take or commit its entries. */
+class DeskHostTest {
+  private static final PeerId SELF = new PeerId("self");
+  private static final DeskSettings SETTINGS =
+      new DeskSettings(1 << 20, 1 << 20, 60_000, 60_000, 1 << 20, 100, 1_000, 2_000);
+  private static final Moment NOW = new Moment(1_000, 0);
+
+  @TempDir Path folder;
+
+  private long nowMillis;
+  private Store store;
+  private TaskMachine machine;
+  private DeskHost host;
+
+  @BeforeEach
+  void open() {
+    store = Store.open(folder, new StoreSettings(1 << 20, 1 << 20, 16 << 20, 16 << 20));
+    machine = TaskMachine.open(store, new GroupId(2), Runnable::run);
+    host = new DeskHost(machine, SETTINGS, () -> nowMillis);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  /** Begins to lead, and lets the desk get a call that needs an entry. */
+  private void lead(LeaderService.Log log) {
+    host.begin(log, 1);
+    host.open(LedgerId.ONLY, new HashPlacement(Ring.of(Map.of())), NOW);
+    host.desk().orElseThrow().receive(SELF, new Call.SetPaused(1, "work", true), NOW);
+  }
+
+  private Optional<Cause> stallAfter31Seconds() {
+    for (int second = 0; second <= 31; second++) {
+      nowMillis += 1_000;
+      host.propose();
+      host.checkProgress();
+    }
+    return host.stall(SELF, 0).map(LedgerStall::cause);
+  }
+
+  @Test
+  void reportsNothingWhileTheLogCommits() {
+    lead(
+        (entry, proposal) -> {
+          proposal.accepted();
+          proposal.applied(machine.apply(machine.appliedIndex() + 1, List.of(entry)).get(0));
+        });
+
+    assertEquals(Optional.empty(), stallAfter31Seconds());
+    assertTrue(machine.appliedIndex() > 0);
+  }
+
+  @Test
+  void reportsALogWithoutRoom() {
+    lead((entry, proposal) -> proposal.refused("the disk is full"));
+
+    assertEquals(Optional.of(Cause.NO_ROOM), stallAfter31Seconds());
+  }
+
+  @Test
+  void reportsUncommittedEntriesAsLongAsItLeads() {
+    lead((entry, proposal) -> proposal.accepted());
+    assertEquals(Optional.of(Cause.NOT_COMMITTED), stallAfter31Seconds());
+
+    host.end();
+    assertEquals(Optional.empty(), stallAfter31Seconds());
+  }
+
+  @Test
+  void dropsTheDeskThatHasMadeATooLargeEntryAndAsksForAnother() {
+    ActorTestKit kit = ActorTestKit.create();
+    try {
+      CompletableFuture<Boolean> needsDesk = new CompletableFuture<>();
+      lead((entry, proposal) -> proposal.tooLarge(entry.length(), 1));
+      host.attach(() -> needsDesk.complete(host.needsDesk()));
+      EventLoop.of(kit.system()).join().execute(host::propose);
+
+      assertTrue(needsDesk.orTimeout(90, TimeUnit.SECONDS).join());
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+}
