@@ -14,7 +14,7 @@ public final class TaskFaultException extends RuntimeException {
   /**
    * @param task the id of the task that the rule was working on; empty text if there was none
    */
-  public TaskFaultException(String task, RuntimeException cause) {
+  public TaskFaultException(String task, Throwable cause) {
     super(
         "a rule has failed%s: %s".formatted(task.isEmpty() ? "" : " on task '" + task + "'", cause),
         cause);

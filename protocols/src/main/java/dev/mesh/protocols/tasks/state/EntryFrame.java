@@ -72,7 +72,7 @@ final class EntryFrame {
       return discarded.contains(task) ? Verdict.STALE : change.apply(rules);
     } catch (MeshException ofStore) {
       throw ofStore;
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | StackOverflowError e) {
       throw new TaskFaultException(entry.task, e);
     }
   }
