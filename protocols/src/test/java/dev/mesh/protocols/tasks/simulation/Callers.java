@@ -1,0 +1,117 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+
+/** The calls of all applications and desks. Each call has a number that is unique in the mesh. */
+final class Callers {
+  /** A caller gives up this long after the ledger has first said that it is full. */
+  private static final long PATIENCE_MILLIS = 600;
+
+  /** A call without a final answer. */
+  private record Open(
+      SimulatedPeer peer, SimulatedLedger ledger, Call call, Consumer<Answer> then) {}
+
+  private final World world;
+
+  /** All calls by their numbers; empty for those that a peer has made by itself. */
+  private final List<Optional<Call>> calls = new ArrayList<>();
+
+  private final Map<Long, Open> open = new TreeMap<>();
+
+  Callers(World world) {
+    this.world = world;
+  }
+
+  /** Returns the id of the task that a call is about. */
+  static Optional<String> idIn(Call call) {
+    if (call instanceof Call.Submit it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Get it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Cancel it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Retry it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Signal it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Assign it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Progress it) {
+      return Optional.of(it.id());
+    }
+    return call instanceof Call.Finish it ? Optional.of(it.result().id()) : Optional.empty();
+  }
+
+  long nextNumber() {
+    calls.add(Optional.empty());
+    return calls.size() - 1L;
+  }
+
+  Optional<Call> find(long number) {
+    return calls.get((int) number);
+  }
+
+  /** Makes a call about a task at any live peer. */
+  void call(String id, LongFunction<Call> call, Consumer<Answer> then) {
+    call(world.ledgerOf(id), call, then);
+  }
+
+  void call(SimulatedLedger ledger, LongFunction<Call> call, Consumer<Answer> then) {
+    call(world.draws.pick(world.livePeers()), ledger, call, then);
+  }
+
+  /** Makes a call. If the peer crashes before the answer, {@code then} never runs. */
+  void call(
+      SimulatedPeer peer,
+      SimulatedLedger ledger,
+      LongFunction<Call> numbered,
+      Consumer<Answer> then) {
+    Call call = numbered.apply(calls.size());
+    calls.add(Optional.of(call));
+    open.put(call.number(), new Open(peer, ledger, call, then));
+    world.log(() -> "%s calls %.200s".formatted(peer.id, call));
+    peer.add(ledger, call);
+  }
+
+  /** Lets the caller of a call that the ledger has no room for give up after a while. */
+  void refusedForNow(Answer.Refused refusal) {
+    world.events.after(
+        PATIENCE_MILLIS,
+        () -> {
+          Open call = open.get(refusal.call());
+          if (call != null) {
+            call.peer().giveUp(call.ledger(), refusal.call());
+            finished(refusal);
+          }
+        });
+  }
+
+  void finished(Answer answer) {
+    Open call = open.remove(answer.call());
+    if (call != null) {
+      call.then().accept(answer);
+    }
+  }
+
+  void crashed(SimulatedPeer peer) {
+    open.values().removeIf(it -> it.peer() == peer);
+  }
+
+  /** Returns the calls that have no final answer. */
+  Stream<Call> unanswered() {
+    return open.values().stream().map(Open::call);
+  }
+
+  boolean isOpen(long number) {
+    return open.containsKey(number);
+  }
+}

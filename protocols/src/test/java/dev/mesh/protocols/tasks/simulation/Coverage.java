@@ -1,0 +1,108 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Answer.Reason;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What the seeds so far have drawn and met. */
+final class Coverage {
+  /** The bounds and the rare situations that the default seeds must meet. */
+  enum Situation {
+    FULL_HISTORY,
+    FULL_SIGNALS,
+    OMITTED_PREVIEWS,
+    CUT_PREVIEW,
+    PAGED_AWARD,
+    FULL_DISK_SHARE,
+    TOO_MANY_LINES,
+    TOO_MANY_PAUSED_KINDS,
+    CHILD_WITHOUT_ROOM,
+    RESULT_WITHOUT_ROOM,
+    CHILDREN_IN_LOTS,
+    SUCCESSORS_IN_LOTS,
+    FULL_ENTRY,
+    FULL_LIMIT,
+    FULL_RATE,
+    DROPPED_TASK,
+    REUSED_ID,
+    CHILD_WITH_SUFFIX,
+    DETACHED_CHILD_OF_STOPPED_PARENT,
+    CHILD_REFUSED_BY_LEDGER,
+    NOTIFICATION,
+    CLEANUP,
+    TIMEOUT,
+    SIGNAL_OVER_CONTINUATION,
+    REPEATED_SIGNAL,
+    SECOND_FAILED_PREDECESSOR,
+    LATE_CHECKPOINT,
+    RESTART_FROM_CHECKPOINT,
+    ENTRY_OF_DEPOSED_LEADER,
+    ENTRY_PUT_BACK,
+    LEVEL_1_AFTER_LEVEL_2
+  }
+
+  private final Set<Object> seen = new HashSet<>();
+
+  /** Records a class, a constant or a method. */
+  void add(Object drawn) {
+    seen.add(drawn);
+  }
+
+  void addIf(boolean isMet, Situation situation) {
+    if (isMet) {
+      seen.add(situation);
+    }
+  }
+
+  /** Returns changes that record each method that is called, and then pass the call on. */
+  Changes recording(Changes target, BiConsumer<Method, Object[]> listener) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          seen.add(method);
+          listener.accept(method, arguments);
+          try {
+            return method.invoke(target, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    Class<?>[] types = {Changes.class};
+    return (Changes) Proxy.newProxyInstance(Changes.class.getClassLoader(), types, handler);
+  }
+
+  /** Returns the names of all that exists and was not recorded. */
+  Set<String> missing() {
+    Stream<Object[]> types =
+        Stream.of(Call.class, Answer.class, StepCommand.class, Letter.class)
+            .map(Class::getPermittedSubclasses);
+    Stream<Object[]> others =
+        Stream.of(
+            Changes.class.getMethods(),
+            Outcome.values(),
+            Verdict.values(),
+            Reason.values(),
+            Status.values(),
+            Situation.values());
+    return Stream.concat(types, others)
+        .flatMap(Stream::of)
+        .filter(it -> !seen.contains(it))
+        .map(it -> it instanceof Method method ? method.getName() : it.toString())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+}

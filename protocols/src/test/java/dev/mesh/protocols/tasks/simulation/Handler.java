@@ -1,0 +1,377 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * One run of a {@link Plan}, at a peer or at a program outside the mesh. Like a real handler, it
+ * skips what its history has, and begins a step only when all earlier commands are stored.
+ */
+final class Handler {
+  static final String SIGNAL = "go";
+
+  /** The character that pads results, so that their copies can be found on a disk. */
+  static final char RESULT_PADDING = '~';
+
+  /** More children than this in one action are a fan-out. */
+  private static final int FEW_CHILDREN = 3;
+
+  /** The worker around a run. */
+  interface Host {
+    /** Reports commands. The host calls {@link Handler#stored} or {@link Handler#stop} later. */
+    void store(List<StepCommand> commands);
+
+    void progress(String note);
+
+    void ended(Result result);
+  }
+
+  private final World world;
+  private final SeededRandom draws;
+  private final SimulatedPeer peer;
+  private final Host host;
+  private final AwardedTask received;
+  private final ModelTask.Award award;
+  private final Plan plan;
+  private final List<Plan.Action> actions;
+  private final Map<String, Bytes> history = new LinkedHashMap<>();
+  private final Set<String> published = new HashSet<>();
+  private List<StepCommand> unstored = new ArrayList<>();
+  private int entriesRead;
+  private int position;
+  private int signalsTaken;
+  private boolean hasBegunStep;
+  private boolean isBlocked;
+  private boolean isOver;
+
+  Handler(World world, SimulatedPeer peer, AwardedTask received, Host host) {
+    this.world = world;
+    this.draws = world.draws;
+    this.peer = peer;
+    this.host = host;
+    this.received = received;
+    this.award = world.ledgerOf(received.id()).checks.awardOf(received);
+    this.plan = award.task.plan;
+    this.actions = isCleanup() ? List.of(new Plan.Action(Plan.Verb.STEP, 0)) : plan.actions;
+  }
+
+  static String signalEntry(String name, int number) {
+    return StepNames.SIGNAL + name + (number == 1 ? "" : ":" + number);
+  }
+
+  private boolean isCleanup() {
+    return award.task.cleansUpAfter != null;
+  }
+
+  void start() {
+    assertFalse(award.hasRun, () -> award.task + " runs twice with token " + award.token);
+    award.hasRun = true;
+    if (award.task.isHeld && !award.worker.isOutside()) {
+      award.startedAt = world.trueTime();
+    }
+    if (!isCleanup()) {
+      assertEquals(plan.payload(award.generation.number), received.content().payload());
+    }
+    world.coverage.addIf(received.isCut(), Coverage.Situation.PAGED_AWARD);
+    read(received.steps(), received.isCut());
+  }
+
+  private void read(List<Step> page, boolean isCut) {
+    page.forEach(step -> history.put(step.name(), step.result()));
+    entriesRead += page.size();
+    if (isCut) {
+      world.callers.call(
+          peer,
+          world.ledgerOf(received.id()),
+          number -> new Call.ReadSteps(number, received.id(), received.token(), entriesRead),
+          answer -> {
+            if (answer instanceof Answer.History it && !isOver) {
+              read(it.steps(), it.isCut());
+            } else {
+              stop();
+            }
+          });
+    } else {
+      HistoryChecks.check(world, award, history);
+      begin();
+    }
+  }
+
+  private void begin() {
+    String worker = award.worker.peer().value();
+    if (plan.flaw == Plan.Flaw.UNFIT_CODE
+        || (plan.flaw == Plan.Flaw.UNFIT_WORKER && (worker.equals("a") || worker.endsWith("0")))) {
+      end(Outcome.WRONG_VERSION, text("other code", 0));
+    } else if (plan.flaw == Plan.Flaw.HANGS && draws.chance(40)) {
+      hang();
+    } else {
+      advance();
+    }
+  }
+
+  private void hang() {
+    host.progress("still busy");
+    later(400, this::hang);
+  }
+
+  /** Goes on after the ledger has confirmed the commands, which must be committed by now. */
+  void stored() {
+    assertTrue(isBlocked || isOver, () -> award.task + " gets a confirmation for no report");
+    if (isBlocked) {
+      for (StepCommand command : unstored) {
+        Bytes value = command instanceof StepCommand.Store it ? it.value() : Bytes.EMPTY;
+        boolean isStored =
+            command.name().equals(StepNames.STATE)
+                ? award.task.published.contains(value)
+                : value.equals(award.generation.stored.get(command.entry()));
+        assertTrue(isStored, () -> award.task + " is told that " + command.entry() + " is stored");
+      }
+      isBlocked = false;
+      unstored = new ArrayList<>();
+      advance();
+    }
+  }
+
+  void storedShim(String name) {
+    if (isBlocked && unstored.get(unstored.size() - 1).entry().equals(name)) {
+      stored();
+    }
+  }
+
+  /** Interrupts a run whose result is no longer wanted. */
+  void stop() {
+    if (!isOver) {
+      isOver = true;
+      isBlocked = false;
+      List<StepCommand> begun = hasBegunStep ? List.of(StepCommand.Store.BEGUN) : List.of();
+      host.ended(new Result(received.id(), received.token(), 0, Outcome.STEP, Bytes.EMPTY, begun));
+    }
+  }
+
+  private void later(long millis, Runnable next) {
+    peer.later(
+        millis,
+        () -> {
+          if (!isOver) {
+            next.run();
+          }
+        });
+  }
+
+  private void advance() {
+    for (; position < actions.size(); position++) {
+      if (!perform(actions.get(position))) {
+        return;
+      }
+    }
+    later(plan.runMillis, this::finish);
+  }
+
+  /** Returns whether the action is done. Otherwise the run has ended, or goes on later. */
+  private boolean perform(Plan.Action action) {
+    int amount = action.amount();
+    String name = (isCleanup() ? "undo" : "s") + position;
+    return switch (action.verb()) {
+      case STEP -> steps(name, 1, amount);
+      case PARALLEL_STEPS -> steps(name, amount, plan.resultBytes / 2);
+      case RETRIED_STEP ->
+          sleep(StepNames.RETRY + name + ":1", amount, "the step has failed once")
+              && steps(name, 1, 0);
+      case SLEEP -> sleep(StepNames.SLEEP + (position + 1), amount, "");
+      case PUBLISH -> publish(amount);
+      case TAKE_SIGNAL -> takeSignal(name, amount);
+      case START_CHILDREN -> !startChildren(name, amount).isEmpty();
+      case RUN_CHILDREN -> awaitChildren(startChildren(name, amount));
+    };
+  }
+
+  private boolean steps(String name, int count, int bytes) {
+    List<String> missing =
+        IntStream.range(0, count)
+            .mapToObj(i -> name + "-" + i)
+            .filter(it -> !history.containsKey(it))
+            .toList();
+    if (missing.isEmpty()) {
+      return true;
+    } else if (!unstored.isEmpty()) {
+      flush();
+      return false;
+    }
+    assertFalse(
+        award.isCurrent() && missing.stream().anyMatch(award.generation.stored::containsKey),
+        () -> award.task + " runs a stored step again: " + missing);
+    hasBegunStep = true;
+    later(
+        draws.below(20),
+        () -> {
+          missing.forEach(it -> store(it, text(it, bytes)));
+          advance();
+        });
+    return false;
+  }
+
+  /** Publishes twice in a row, so that two reports end in the same entry. */
+  private boolean publish(int bytes) {
+    for (String mark : List.of("published " + position, "published again " + position)) {
+      if (published.add(mark)) {
+        unstored.add(new StepCommand.Store(StepNames.STATE, text(mark, bytes)));
+        flush();
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean sleep(String timer, int millis, String note) {
+    start(new StepCommand.StartTimer(timer, millis, note));
+    return history.containsKey(timer) || await(List.of(timer));
+  }
+
+  private boolean takeSignal(String name, int timeoutMillis) {
+    String signal = signalEntry(SIGNAL, signalsTaken + 1);
+    if (timeoutMillis > 0) {
+      String timer = StepNames.TIMER + name;
+      start(new StepCommand.StartTimer(timer, timeoutMillis, ""));
+      if (!history.containsKey(signal) && !history.containsKey(timer)) {
+        return await(List.of(signal, timer));
+      }
+      store(StepNames.FIRST + name, Bytes.utf8(history.containsKey(signal) ? signal : timer));
+      if (history.get(StepNames.FIRST + name).asUtf8().equals(timer)) {
+        return true;
+      }
+    } else if (!history.containsKey(signal)) {
+      return await(List.of(signal));
+    }
+    signalsTaken++;
+    store(StepNames.TAKEN + signal, Bytes.EMPTY);
+    return true;
+  }
+
+  /** Starts the children that the history lacks, and returns the entries of all. */
+  private List<String> startChildren(String name, int count) {
+    List<String> entries = new ArrayList<>();
+    Optional<String> sibling = Optional.empty();
+    for (int i = 0; i < count; i++) {
+      String suffix = count == 1 ? "" + (position + 1) : name + "-" + i;
+      String entry = (count == 1 ? StepNames.RUN : StepNames.CHILD) + suffix;
+      if (!history.containsKey(StepNames.START + entry)) {
+        start(child(entry, world.plans.child(plan, sibling, count > FEW_CHILDREN)));
+      }
+      entries.add(entry);
+      sibling = Optional.of(received.id() + ":" + suffix);
+    }
+    return entries;
+  }
+
+  private StepCommand child(String entry, Plan child) {
+    String check = Requirement.kindOf(child.spec.requirement()) + "/0123456789abcdef";
+    if (draws.chance(5)) {
+      return new StepCommand.RefuseChild(entry, check, "its payload is too large");
+    }
+    Optional<TaskContent> notification =
+        draws.chance(10) ? Optional.of(world.plans.notification(plan).content()) : Optional.empty();
+    return new StepCommand.StartChild(
+        entry, check, child.isDetached, child.content(), notification);
+  }
+
+  private boolean awaitChildren(List<String> entries) {
+    List<String> without = entries.stream().filter(it -> !history.containsKey(it)).toList();
+    List<String> open = without.stream().filter(it -> !hasFailed(it)).toList();
+    if (!open.isEmpty()) {
+      return await(open.subList(Math.max(0, open.size() - 2), open.size()));
+    } else if (!without.isEmpty() && !plan.catchesFailures) {
+      end(Outcome.FAILURE, text("a child has failed", 0));
+      return false;
+    }
+    without.forEach(it -> store(StepNames.FAILED + it, Bytes.utf8("caught")));
+    return true;
+  }
+
+  private boolean hasFailed(String child) {
+    return history.containsKey(StepNames.FAILED + child)
+        || !history.getOrDefault(StepNames.ENDED + child, Bytes.EMPTY).isEmpty();
+  }
+
+  private void finish() {
+    if (plan.flaw == Plan.Flaw.FAILS_SOMETIMES && draws.chance(60)) {
+      end(Outcome.FAILURE, text("bad luck", 0));
+    } else if (plan.flaw == Plan.Flaw.FAILS_PERMANENTLY_ONCE && award.task.endings.isEmpty()) {
+      end(Outcome.PERMANENT_FAILURE, text("no use", 0));
+    } else if (award.generation.number < plan.continuations && !isCleanup()) {
+      List<String> taken =
+          signalsTaken == 0 ? List.of() : List.of(signalEntry(SIGNAL, signalsTaken));
+      end(
+          Outcome.CONTINUED,
+          new Continuation(plan.payload(award.generation.number + 1), taken).toBytes());
+    } else {
+      String padding = String.valueOf(RESULT_PADDING).repeat(plan.resultBytes);
+      end(Outcome.SUCCESS, Bytes.utf8(plan.number + "@" + award.token + padding));
+    }
+  }
+
+  // ---- commands
+
+  /** Returns a value that no other run has. */
+  private Bytes text(String what, int paddingBytes) {
+    return Bytes.utf8(what + " @" + award.token + ".".repeat(paddingBytes));
+  }
+
+  private void store(String name, Bytes value) {
+    if (history.putIfAbsent(name, value) == null) {
+      unstored.add(new StepCommand.Store(name, value));
+    }
+  }
+
+  private void start(StepCommand command) {
+    if (history.putIfAbsent(command.entry(), Bytes.EMPTY) == null) {
+      unstored.add(command);
+    }
+  }
+
+  private void flush() {
+    isBlocked = true;
+    host.store(report(Outcome.STEP, Bytes.EMPTY).commands());
+  }
+
+  /** Ends the run with a wait. Returns false, because the action is not done. */
+  private boolean await(List<String> entries) {
+    end(Outcome.SUSPENDED, Wait.forAny(entries).toBytes());
+    return false;
+  }
+
+  private void end(Outcome outcome, Bytes output) {
+    isOver = true;
+    host.ended(report(outcome, output));
+  }
+
+  private Result report(Outcome outcome, Bytes output) {
+    world.coverage.add(outcome);
+    award.report =
+        new Result(received.id(), received.token(), 0, outcome, output, List.copyOf(unstored));
+    return award.report;
+  }
+}

@@ -1,0 +1,165 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Compares the history that a run begins with to the {@link Model}. */
+final class HistoryChecks {
+  private final World world;
+  private final ModelTask.Award award;
+  private final ModelTask task;
+  private final Map<String, Bytes> history;
+
+  private HistoryChecks(World world, ModelTask.Award award, Map<String, Bytes> history) {
+    this.world = world;
+    this.award = award;
+    this.task = award.task;
+    this.history = history;
+  }
+
+  static void check(World world, ModelTask.Award award, Map<String, Bytes> history) {
+    HistoryChecks checks = new HistoryChecks(world, award, history);
+    checks.checkSteps();
+    if (award.task.cleansUpAfter != null) {
+      assertEquals(Bytes.utf8(award.task.cleansUpAfter.id), history.get(StepNames.CANCEL));
+    } else if (award.task.kind.equals(Plan.NOTIFY)) {
+      checks.checkNotification();
+    } else {
+      checks.checkSignals();
+      award.task.spec.after().tasks().forEach(checks::checkPredecessor);
+      history.keySet().forEach(checks::checkEvent);
+    }
+  }
+
+  private void require(boolean holds, String entry, String what) {
+    assertTrue(
+        holds,
+        () -> "%s, token %d: %s %s in %s".formatted(task, award.token, entry, what, describe()));
+  }
+
+  private List<String> describe() {
+    return history.entrySet().stream()
+        .map(it -> "%s=%.120s".formatted(it.getKey(), it.getValue().asUtf8()))
+        .toList();
+  }
+
+  private void checkSteps() {
+    award.generation.stored.entrySet().stream()
+        .limit(award.storedEntries)
+        .forEach(
+            step -> {
+              Bytes seen = history.get(step.getKey());
+              boolean isStart = step.getKey().startsWith(StepNames.START);
+              require(seen != null, step.getKey(), "is missing");
+              require(isStart || seen.equals(step.getValue()), step.getKey(), "has changed");
+            });
+    require(
+        award.state.equals(history.getOrDefault(StepNames.STATE, Bytes.EMPTY)),
+        "the state",
+        "differs");
+    int marks = 2; // a task's first wait and its first step may each add one beyond the bound
+    require(
+        award.storedEntries <= world.scenario.bounds().historyEntries() + marks,
+        "the history",
+        "is too long");
+  }
+
+  /** Checks that the history has the signals that no earlier generation has taken, in order. */
+  private void checkSignals() {
+    int found = 0;
+    for (int i = 0; i < task.signals.size(); i++) {
+      ModelTask.Signal signal = task.signals.get(i);
+      int number = signal.number() - award.generation.signalsTaken.getOrDefault(signal.name(), 0);
+      String entry = Handler.signalEntry(signal.name(), number);
+      if (number > 0 && (i < award.signals || history.containsKey(entry))) {
+        require(signal.value().equals(history.get(entry)), entry, "is not " + signal);
+        world.coverage.addIf(number < signal.number(), Coverage.Situation.SIGNAL_OVER_CONTINUATION);
+        found++;
+      }
+    }
+    long seen = history.keySet().stream().filter(it -> it.startsWith(StepNames.SIGNAL)).count();
+    require(seen == found, "a signal", "was never sent or is taken");
+  }
+
+  private void checkEvent(String entry) {
+    if (StepNames.isTimer(entry)) {
+      long now = world.ledgerOf(task.id).checks.stamp.steady();
+      require(
+          award.generation.timers.getOrDefault(entry, Long.MAX_VALUE) <= now, entry, "is early");
+    } else if (entry.startsWith(StepNames.START) || !entry.contains(":")) {
+      require(award.generation.stored.containsKey(entry), entry, "was never stored");
+      String name = entry.substring(entry.indexOf(':') + 1);
+      if (StepNames.isChild(name)) {
+        checkChild(name, award.generation.children.get(name));
+      }
+    }
+  }
+
+  private void checkChild(String entry, ModelTask child) {
+    if (child == null) {
+      require(!history.containsKey(entry) && !failureOf(entry).isEmpty(), entry, "was not refused");
+    } else if (history.containsKey(entry) || !failureOf(entry).isEmpty()) {
+      checkOutcome(entry, child.endings, true);
+    }
+  }
+
+  private void checkPredecessor(String id) {
+    String entry = StepNames.AFTER + id;
+    boolean mayBeDropped =
+        world.model.withId(id).size() > 1 || !world.ledgerOf(id).keepsResultOf(id);
+    boolean isExcused = failureOf(entry).contains("no longer kept") || task.spec.after().anyEnd();
+    if (history.containsKey(entry) || !(mayBeDropped && isExcused && !failureOf(entry).isEmpty())) {
+      List<ModelTask.Ending> endings = world.model.endingsSince(id, task.acceptedAt).toList();
+      checkOutcome(entry, endings, task.spec.after().anyEnd());
+    }
+  }
+
+  /** Checks that an entry has the result of another task, or a true reason why it has none. */
+  private void checkOutcome(String entry, List<ModelTask.Ending> endings, boolean mayHaveFailed) {
+    List<Bytes> results =
+        endings.stream().filter(it -> it.status == Status.COMPLETED).map(it -> it.output).toList();
+    String failure = failureOf(entry);
+    if (history.containsKey(entry)) {
+      require(results.contains(history.get(entry)), entry, "is not the result");
+    } else if (failure.contains("has completed")) {
+      world.coverage.add(Coverage.Situation.RESULT_WITHOUT_ROOM);
+      require(results.stream().anyMatch(this::mayLackRoom), entry, "had room");
+    } else {
+      require(!failure.isEmpty(), entry, "is missing");
+      require(mayHaveFailed && results.size() < endings.size(), entry, "has not failed");
+    }
+  }
+
+  private boolean mayLackRoom(Bytes result) {
+    LedgerBounds bounds = world.scenario.bounds();
+    int used = history.entrySet().stream().mapToInt(it -> 100 + it.getValue().length()).sum();
+    return used + result.length() > bounds.historyBytes()
+        || (world.scenario.has(Feature.SMALL_DISK) && result.length() > bounds.copiedBytes());
+  }
+
+  private String failureOf(String entry) {
+    return history.getOrDefault(StepNames.ENDED + entry, Bytes.EMPTY).asUtf8();
+  }
+
+  private void checkNotification() {
+    String id = task.spec.after().tasks().get(0);
+    String report = history.getOrDefault("body", Bytes.EMPTY).asUtf8().toUpperCase(Locale.ROOT);
+    world.coverage.add(Coverage.Situation.NOTIFICATION);
+    require(
+        world
+            .model
+            .endingsSince(id, task.acceptedAt)
+            .anyMatch(it -> report.contains(it.status.name())),
+        "the report",
+        "is wrong");
+  }
+}

@@ -1,0 +1,80 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The tasks of all ledgers as they should be. The model uses no rule of the ledger. */
+final class Model {
+  /** The number of changes that all ledgers have committed. */
+  long time;
+
+  /** All tasks that were ever accepted, oldest first. */
+  final List<ModelTask> all = new ArrayList<>();
+
+  final Set<ModelTask> open = new LinkedHashSet<>();
+
+  // What callers have asked for. A late copy of such a call may take effect at any time.
+  final Set<String> cancelledIds = new HashSet<>();
+  final Set<String> cancelledGroups = new HashSet<>();
+  final Set<String> assignedIds = new HashSet<>();
+
+  private final Map<String, List<ModelTask>> byId = new HashMap<>();
+
+  /** Returns the latest task with this id. */
+  Optional<ModelTask> find(String id) {
+    List<ModelTask> tasks = withId(id);
+    return tasks.isEmpty() ? Optional.empty() : Optional.of(tasks.get(tasks.size() - 1));
+  }
+
+  List<ModelTask> withId(String id) {
+    return byId.getOrDefault(id, List.of());
+  }
+
+  /** Returns the ends that an id has had at any moment since {@code since}. */
+  Stream<ModelTask.Ending> endingsSince(String id, long since) {
+    return withId(id).stream().flatMap(it -> it.endings.stream()).filter(it -> it.until >= since);
+  }
+
+  void add(ModelTask task) {
+    find(task.id).ifPresent(earlier -> earlier.end.until = time);
+    byId.computeIfAbsent(task.id, any -> new ArrayList<>()).add(task);
+    all.add(task);
+    open.add(task);
+  }
+
+  void end(ModelTask task, Status status, Bytes output) {
+    task.end = new ModelTask.Ending(status, output);
+    task.endings.add(task.end);
+    task.isHeld = false;
+    task.acceptsReports = false;
+    open.remove(task);
+  }
+
+  void reopen(ModelTask task) {
+    task.end.until = time;
+    task.end = null;
+    task.failures = 0;
+    task.losses = 0;
+    task.retryAt = 0;
+    task.isAbandoned = false;
+    open.add(task);
+  }
+
+  /** Counts the predecessors that a task may have seen end without completing. */
+  long countFailedPredecessors(ModelTask task) {
+    return task.spec.after().tasks().stream()
+        .distinct()
+        .filter(
+            id -> endingsSince(id, task.acceptedAt).anyMatch(it -> it.status != Status.COMPLETED))
+        .count();
+  }
+}

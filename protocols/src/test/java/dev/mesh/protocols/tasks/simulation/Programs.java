@@ -1,0 +1,160 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
+
+/**
+ * The programs outside the mesh. Each claim has a session of its own, which ends when the program
+ * has no more work under it, or has died.
+ */
+final class Programs {
+  /** A session with its claim and its runs. */
+  private static final class Session {
+    final SimulatedPeer peer;
+    final SimulatedLedger ledger;
+    boolean isClaiming = true;
+    int runs;
+
+    Session(SimulatedPeer peer, SimulatedLedger ledger) {
+      this.peer = peer;
+      this.ledger = ledger;
+    }
+  }
+
+  private final World world;
+  private final Map<String, Session> sessions = new TreeMap<>();
+  private int opened;
+
+  Programs(World world) {
+    this.world = world;
+  }
+
+  Set<String> sessions() {
+    return Set.copyOf(sessions.keySet());
+  }
+
+  Set<String> endedAmong(Set<String> inUse) {
+    return inUse.stream().filter(it -> !sessions.containsKey(it)).collect(Collectors.toSet());
+  }
+
+  void crashed(SimulatedPeer peer) {
+    sessions.values().removeIf(it -> it.peer == peer);
+  }
+
+  /** Makes a claim at each ledger that has tasks for programs, unless one is waiting there. */
+  void tick() {
+    sessions.values().removeIf(it -> !it.isClaiming && it.runs == 0);
+    for (ModelTask task : world.model.open) {
+      if (task.kind.equals(Plan.OUTSIDE) && !task.isHeld) {
+        SimulatedLedger ledger = world.ledgerOf(task.id);
+        if (sessions.values().stream().noneMatch(it -> it.isClaiming && it.ledger == ledger)) {
+          claim(ledger, task.id);
+        }
+      }
+    }
+  }
+
+  private void claim(SimulatedLedger ledger, String waitingTask) {
+    SeededRandom draws = world.draws;
+    String name = "session-" + opened++;
+    Session session = new Session(draws.pick(world.livePeers()), ledger);
+    sessions.put(name, session);
+    PeerId program = new PeerId("program" + draws.below(2));
+    LongFunction<WorkerId> worker = number -> new WorkerId(program, number, Optional.of(name));
+    Call.Wanted wanted =
+        new Call.Wanted(
+            draws.chance(80) ? Set.of(Plan.OUTSIDE) : Set.of(Plan.OUTSIDE, Plan.OTHER),
+            Set.of(),
+            Optional.of(waitingTask).filter(any -> draws.chance(10)),
+            draws.chance(10) ? 0 : 1 + draws.below(4));
+    world.callers.call(
+        session.peer,
+        ledger,
+        number ->
+            new Call.Claim(number, worker.apply(number), wanted, draws.below(2_000), true, false),
+        answer -> claimed(session, worker.apply(answer.call()), ((Answer.Claimed) answer).tasks()));
+  }
+
+  private void claimed(Session session, WorkerId worker, List<AwardedTask> tasks) {
+    session.isClaiming = false;
+    if (world.hasFaults() && world.draws.chance(15)) {
+      List<String> ids = tasks.stream().map(AwardedTask::id).toList();
+      world.callers.call(
+          session.peer,
+          session.ledger,
+          number -> new Call.Withdraw(number, worker, ids),
+          answer -> {});
+    } else if (!world.hasFaults() || world.draws.chance(90)) { // or else the program has died
+      for (AwardedTask task : tasks) {
+        assertEquals(worker, session.ledger.checks.awardOf(task).worker);
+        session.runs++;
+        new Run(session, task).handler.start();
+      }
+    }
+  }
+
+  /** A run that reports by calls. */
+  private final class Run implements Handler.Host {
+    private final Session session;
+    private final AwardedTask task;
+    private final Handler handler;
+
+    Run(Session session, AwardedTask task) {
+      this.session = session;
+      this.task = task;
+      this.handler = new Handler(world, session.peer, task, this);
+    }
+
+    @Override
+    public void store(List<StepCommand> commands) {
+      Result steps = new Result(task.id(), task.token(), 0, Outcome.STEP, Bytes.EMPTY, commands);
+      call(
+          number -> new Call.Finish(number, steps),
+          answer -> {
+            if (answer instanceof Answer.Taken) {
+              handler.stored();
+            } else {
+              handler.stop();
+            }
+          });
+    }
+
+    @Override
+    public void progress(String note) {
+      call(
+          number -> new Call.Progress(number, task.id(), task.token(), Optional.of(note)),
+          answer -> {
+            if (!(answer instanceof Answer.Found it && it.task().record().accepts(task.token()))) {
+              handler.stop();
+            }
+          });
+    }
+
+    @Override
+    public void ended(Result result) {
+      call(number -> new Call.Finish(number, result), answer -> session.runs--);
+    }
+
+    private void call(LongFunction<Call> call, Consumer<Answer> then) {
+      world.callers.call(session.peer, session.ledger, call, then);
+    }
+  }
+}

@@ -1,0 +1,321 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.WorkerReport;
+import dev.mesh.protocols.tasks.desk.Desk;
+import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The replicated log of one ledger, and the desk of its leader. An entry is committed a little
+ * after its proposal. A deposed leader commits nothing, and goes on proposing until the next one is
+ * elected. Then the first of its entries are committed, and the others are lost.
+ */
+final class SimulatedLedger {
+  /**
+   * An entry that is not committed.
+   *
+   * @param draftedAfter a {@link Model#time} before the desk decided on any of its changes
+   */
+  private record Proposal(Bytes entry, int level, long draftedAfter) {}
+
+  final LedgerId id;
+  final LogChecks checks;
+
+  // The ends of faults.
+  long slowUntil;
+  long fullUntil;
+  long mailHeldUntil;
+
+  private final World world;
+  private final AnswerChecks answerChecks;
+  private final List<CommittedEntry> entries = new ArrayList<>();
+  private final Deque<Proposal> proposals = new ArrayDeque<>();
+
+  /** A replica that applies each entry at once, and keeps everything in its heap. */
+  private final LedgerState observer;
+
+  private final Optional<ColdReplica> cold;
+
+  /** The numbers of the calls that carry the desk's letters. */
+  private final Set<Long> deliveries = new HashSet<>();
+
+  private SimulatedPeer leader;
+
+  /** Null while no live peer believes that it leads. */
+  private Desk desk;
+
+  private long term;
+  private boolean isDeposed;
+
+  /** A new leader writes level 1 until this time. */
+  private long level1Until;
+
+  private int highestLevel = 1;
+  private long emptyAt;
+  private long proposedAt;
+  private long committedAt;
+
+  SimulatedLedger(World world, LedgerId id) {
+    this.world = world;
+    this.id = id;
+    this.checks = new LogChecks(world, this);
+    this.answerChecks = new AnswerChecks(world, this);
+    this.observer = new LedgerState(new MemoryRows(), world.scenario.bounds());
+    this.cold =
+        world.scenario.has(Feature.MEASUREMENT)
+            ? Optional.of(new ColdReplica(world))
+            : Optional.empty();
+  }
+
+  long term() {
+    return term;
+  }
+
+  List<CommittedEntry> entries() {
+    return entries;
+  }
+
+  /** Returns when the latest proposed entry is committed. */
+  long committedAt() {
+    return committedAt;
+  }
+
+  boolean isIdle() {
+    return desk != null && desk.isIdle() && !observer.hasWorkLeft();
+  }
+
+  // ---- what a caller could ask
+
+  void forEachTask(Consumer<TaskRecord> visitor) {
+    observer.forEachTask(task -> visitor.accept(task.record()));
+  }
+
+  boolean knows(String task) {
+    return observer.isKnown(task);
+  }
+
+  boolean keepsResultOf(String task) {
+    return observer.ended().find(task).isPresent();
+  }
+
+  int countOpenTasks() {
+    return (int) world.model.open.stream().filter(it -> id.keeps(it.id)).count();
+  }
+
+  // ---- leaders
+
+  /** Ends the term of the leader, and elects the next one after a while. */
+  void depose() {
+    if (!isDeposed) {
+      isDeposed = true;
+      world.events.after(world.draws.below(200), this::elect);
+    }
+  }
+
+  void crashed(SimulatedPeer peer) {
+    if (peer == leader) {
+      desk = null;
+      depose();
+    }
+  }
+
+  void elect() {
+    if (desk != null) {
+      desk.close();
+    }
+    for (int left = world.draws.below(proposals.size() + 1); left > 0; left--) {
+      world.coverage.add(Coverage.Situation.ENTRY_OF_DEPOSED_LEADER);
+      commit(proposals.remove());
+    }
+    proposals.clear();
+    deliveries.clear();
+    world.staleReports.entry(this).ifPresent(it -> commit(new Proposal(it, highestLevel, 0)));
+    leader = world.draws.pick(world.livePeers());
+    term++;
+    isDeposed = false;
+    level1Until = world.scenario.level2At() == 0 ? 0 : world.now() + world.draws.below(60);
+    emptyAt = world.model.time;
+    committedAt = world.now();
+    world.log(() -> leader.id + " leads ledger " + id.number());
+    SimulatedReplica replica = leader.replicaOf(this);
+    replica.applyAll();
+    desk =
+        new Desk(
+            replica.state(),
+            id,
+            world.scenario.settings(),
+            World.RING,
+            world.draws.fork(),
+            world.moment());
+    desk.updateFreeDisk(1 << 30);
+    world.livePeers().forEach(this::announceTo);
+  }
+
+  void announceTo(SimulatedPeer peer) {
+    if (leader != null) {
+      PeerId announced = leader.id;
+      long announcedTerm = term;
+      peer.later(world.draws.below(30), () -> peer.learnLeader(this, announced, announcedTerm));
+    }
+  }
+
+  // ---- the desk
+
+  void tick(WorkerLiveness present) {
+    if (desk != null) {
+      desk.tick(present, world.moment())
+          .ifPresent(it -> desk.sessionsEnded(world.programs.endedAmong(it.inUse())));
+      desk.takeRuns();
+      desk.forgetOld(world.moment());
+      flush();
+    }
+  }
+
+  void receive(SimulatedPeer at, PeerId caller, List<Call> calls) {
+    if (at == leader && desk != null) {
+      calls.forEach(call -> desk.receive(caller, call, world.moment()));
+      flush();
+    }
+  }
+
+  void receive(SimulatedPeer at, WorkerReport report) {
+    if (at == leader && desk != null) {
+      desk.receive(report, 0.5, world.moment());
+      flush();
+    }
+  }
+
+  /** Passes the answer of another ledger to the desk, if the desk has asked for it. */
+  void delivered(SimulatedLedger other, Answer.Delivered answer) {
+    if (deliveries.remove(answer.call()) && desk != null) {
+      desk.delivered(other.id.number(), answer);
+      flush();
+    }
+  }
+
+  private void flush() {
+    propose();
+    Desk.Output output = desk.takeOutput();
+    output.answers().forEach(this::answer);
+    output.reads().forEach(read -> answer(read.caller(), List.of(read.answer().get())));
+    output.orders().forEach((to, orders) -> world.wire.send(leader.id, to, this, orders));
+    output.mail().forEach((to, letters) -> deliver(world.ledgers.get(to), letters));
+  }
+
+  private void answer(PeerId caller, List<Answer> answers) {
+    for (Answer answer : answers) {
+      world.coverage.add(answer.getClass());
+      world.log(() -> "ledger %d answers %.200s".formatted(id.number(), answer));
+      world
+          .callers
+          .find(answer.call())
+          .ifPresent(call -> answerChecks.check(call, Wire.asReceived(answer)));
+    }
+    world.wire.sendAnswers(leader.id, caller, this, answers);
+  }
+
+  private void deliver(SimulatedLedger other, Letter.Batch letters) {
+    Call call = new Call.Deliver(world.callers.nextNumber(), letters);
+    deliveries.add(call.number());
+    SimulatedPeer sender = leader;
+    sender.later(
+        Math.max(0, mailHeldUntil - world.now()),
+        () ->
+            sender
+                .leaderOf(other)
+                .ifPresent(to -> world.wire.sendCalls(sender.id, to, other, List.of(call))));
+  }
+
+  // ---- the log
+
+  private void propose() {
+    while (desk.isEntryDue((world.now() - proposedAt) * 1_000_000)) {
+      Optional<Bytes> entry = desk.takeEntry();
+      if (entry.isEmpty()) {
+        emptyAt = world.model.time;
+        return;
+      } else if (world.now() < fullUntil) {
+        world.coverage.add(Coverage.Situation.ENTRY_PUT_BACK);
+        desk.putBack();
+        return;
+      }
+      boolean isLevel2 = world.now() >= Math.max(world.scenario.level2At(), level1Until);
+      proposals.add(new Proposal(entry.get(), isLevel2 ? 2 : 1, emptyAt));
+      proposedAt = world.now();
+      committedAt =
+          Math.max(Math.max(committedAt, slowUntil), world.now() + world.draws.between(2, 15));
+      long proposedIn = term;
+      world.events.after(committedAt - world.now(), () -> commitNext(proposedIn));
+    }
+  }
+
+  private void commitNext(long proposedIn) {
+    if (term == proposedIn && !isDeposed) {
+      Bytes verdicts = commit(proposals.remove());
+      leader.replicaOf(this).applyAll();
+      desk.committed(verdicts);
+      flush();
+    }
+  }
+
+  private Bytes commit(Proposal proposal) {
+    world.log(
+        () ->
+            "ledger %d commits entry %d at level %d"
+                .formatted(id.number(), entries.size(), proposal.level()));
+    world.coverage.addIf(proposal.level() < highestLevel, Coverage.Situation.LEVEL_1_AFTER_LEVEL_2);
+    highestLevel = Math.max(highestLevel, proposal.level());
+    Bytes verdicts = observer.apply(proposal.entry(), proposal.level(), List.of());
+    CommittedEntry entry = new CommittedEntry(proposal.entry(), proposal.level(), verdicts);
+    entries.add(entry);
+    checks.follow(entry.bytes(), verdicts, proposal.draftedAfter());
+    ColdReplica.checkSize(world, entry);
+    cold.ifPresent(it -> it.apply(entry));
+    return verdicts;
+  }
+
+  /** Checks that all replicas have the same rows, wherever their checkpoints were. Returns them. */
+  NavigableMap<Key, Bytes> compareReplicas() {
+    NavigableMap<Key, Bytes> rows = leader.replicaOf(this).storeAll();
+    leader.replicaOf(this).state().checkInvariants();
+    world
+        .livePeers()
+        .forEach(
+            it -> assertEquals(rows, it.replicaOf(this).storeAll(), "the rows of two replicas"));
+    cold.filter(any -> !entries.isEmpty())
+        .ifPresent(it -> assertEquals(rows, it.rows(), "the rows of a cold replica"));
+    return rows;
+  }
+
+  /**
+   * An entry of a ledger's log, with the verdicts that every replica must give.
+   *
+   * @param level the feature level that the leader has written into the entry
+   */
+  record CommittedEntry(Bytes bytes, int level, Bytes verdicts) {
+    void applyTo(LedgerState state) {
+      assertEquals(verdicts, state.apply(bytes, level, List.of()), "the verdicts of two replicas");
+    }
+  }
+}

@@ -1,0 +1,252 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Answer.Reason;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.CallQueues;
+import dev.mesh.protocols.tasks.KnownLeader;
+import dev.mesh.protocols.tasks.Orders;
+import dev.mesh.protocols.tasks.Orders.AwardId;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.Worker;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** A peer with its worker, its calls, and a replica of each ledger. */
+final class SimulatedPeer {
+  final PeerId id;
+  private final World world;
+  private final List<SimulatedReplica> replicas;
+  private final Set<String> kinds = new HashSet<>(Set.of(Plan.WORK, Plan.OTHER, Plan.NOTIFY));
+
+  /** The tasks that wait for a slot. */
+  private final Deque<AwardedTask> queue = new ArrayDeque<>();
+
+  private final Map<AwardId, Handler> runs = new HashMap<>();
+  private long incarnation;
+  private boolean isUp;
+  private boolean isFlushDue;
+  private List<KnownLeader> leaders;
+  private CallQueues calls;
+  private Worker worker;
+
+  SimulatedPeer(World world, PeerId id) {
+    this.world = world;
+    this.id = id;
+    this.replicas = world.ledgers.stream().map(it -> new SimulatedReplica(world, it)).toList();
+  }
+
+  boolean isUp() {
+    return isUp;
+  }
+
+  long incarnation() {
+    return incarnation;
+  }
+
+  SimulatedReplica replicaOf(SimulatedLedger ledger) {
+    return replicas.get(ledger.id.number());
+  }
+
+  // ---- starts and stops
+
+  /** Starts the peer. Only its checkpoints and the logs have survived. */
+  void start() {
+    isUp = true;
+    incarnation++;
+    isFlushDue = false;
+    replicas.forEach(SimulatedReplica::start);
+    leaders = Stream.generate(KnownLeader::new).limit(replicas.size()).toList();
+    calls =
+        new CallQueues(
+            replicas.size(), 1 << 20, world.callers::nextNumber, world.callers::finished);
+    worker =
+        new Worker(new WorkerId(id, incarnation), world.scenario.slots(), 1 << 20, replicas.size());
+    worker.offer(kinds, Set.of(), true, 1);
+    world.ledgers.forEach(ledger -> ledger.announceTo(this));
+  }
+
+  /** Gives all tasks back, as a peer does before it stops. */
+  void giveBack() {
+    worker.finish(this::withdraw);
+    worker.giveBack().forEach(this::stop);
+    flush();
+  }
+
+  void crash() {
+    isUp = false;
+    queue.clear();
+    runs.clear();
+    world.callers.crashed(this);
+    world.programs.crashed(this);
+  }
+
+  void addKind(String kind) {
+    kinds.add(kind);
+    worker.offer(kinds, Set.of(), true, 1);
+  }
+
+  /** Runs an action after some time, unless the peer has crashed by then. */
+  void later(long millis, Runnable action) {
+    long planned = incarnation;
+    world.events.after(
+        millis,
+        () -> {
+          if (isUp && incarnation == planned) {
+            action.run();
+            flush();
+          }
+        });
+  }
+
+  void tick() {
+    worker.tick(world.now());
+    calls.tick(world.now());
+    replicas.forEach(SimulatedReplica::tick);
+    flush();
+  }
+
+  /** Returns whether the peer has no run, no unconfirmed result and no call. */
+  boolean isIdle() {
+    return runs.isEmpty() && worker.isIdle() && calls.isIdle();
+  }
+
+  // ---- messages
+
+  void add(SimulatedLedger ledger, Call call) {
+    assertEquals(Optional.empty(), calls.add(ledger.id.number(), call));
+    if (!isFlushDue) {
+      isFlushDue = true;
+      later(0, () -> isFlushDue = false);
+    }
+  }
+
+  void giveUp(SimulatedLedger ledger, long number) {
+    calls.giveUp(ledger.id.number(), number);
+  }
+
+  void learnLeader(SimulatedLedger ledger, PeerId leader, long term) {
+    int number = ledger.id.number();
+    if (leaders.get(number).update(leader, term)) {
+      calls.leaderChanged(number, world.now());
+      worker.leaderChanged(number, world.now());
+    }
+  }
+
+  Optional<PeerId> leaderOf(SimulatedLedger ledger) {
+    return leaders.get(ledger.id.number()).get();
+  }
+
+  void receive(SimulatedLedger ledger, List<Answer> answers) {
+    for (Answer answer : answers) {
+      if (answer instanceof Answer.Delivered it) {
+        world.ledgers.forEach(sender -> sender.delivered(ledger, it));
+      } else {
+        if (answer instanceof Answer.Refused it && it.reason() == Reason.FULL) {
+          world.callers.refusedForNow(it);
+        }
+        calls.answered(ledger.id.number(), answer, world.now());
+      }
+    }
+    flush();
+  }
+
+  void receive(SimulatedLedger ledger, PeerId leader, long term, Orders orders) {
+    if (!leaders.get(ledger.id.number()).isOutdated(term)) {
+      learnLeader(ledger, leader, term);
+      worker.receive(ledger.id.number(), orders, this::withdraw, world.now()).forEach(this::stop);
+      orders
+          .stored()
+          .forEach(
+              it ->
+                  Optional.ofNullable(runs.get(it.run()))
+                      .ifPresent(run -> run.storedShim(it.name())));
+      flush();
+    }
+  }
+
+  /** Starts the runs that have a slot, and sends the calls and reports. */
+  private void flush() {
+    queue.addAll(worker.takeAwards());
+    while (runs.size() < world.scenario.slots() && !queue.isEmpty()) {
+      start(queue.remove());
+    }
+    for (SimulatedLedger ledger : world.ledgers) {
+      leaderOf(ledger).ifPresent(leader -> flush(ledger, leader));
+    }
+  }
+
+  private void flush(SimulatedLedger ledger, PeerId leader) {
+    List<Call> next = calls.take(ledger.id.number(), world.now());
+    if (!next.isEmpty()) {
+      world.wire.sendCalls(id, leader, ledger, next);
+    }
+    worker
+        .report(ledger.id.number(), world.now())
+        .ifPresent(it -> world.wire.send(id, leader, ledger, world.staleReports.addTo(it, ledger)));
+  }
+
+  // ---- runs
+
+  private boolean withdraw(AwardId run) {
+    return queue.removeIf(it -> it.id().equals(run.id()) && it.token() == run.token());
+  }
+
+  private void stop(AwardId run) {
+    if (withdraw(run)) {
+      worker.ended(new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY), 0, world.now());
+    } else if (runs.containsKey(run)) {
+      runs.get(run).stop();
+    }
+  }
+
+  private void start(AwardedTask award) {
+    AwardId run = new AwardId(award.id(), award.token());
+    Handler handler = new Handler(world, this, award, new RunHost(run));
+    assertEquals(
+        new WorkerId(id, incarnation), world.ledgerOf(run.id()).checks.awardOf(award).worker);
+    worker.started(run, world.moment().wall(), world.now());
+    runs.put(run, handler);
+    handler.start();
+  }
+
+  private final class RunHost implements Handler.Host {
+    private final AwardId run;
+    private final long startedAt = world.now();
+
+    RunHost(AwardId run) {
+      this.run = run;
+    }
+
+    @Override
+    public void store(List<StepCommand> commands) {
+      worker.stepped(run, commands, world.now());
+    }
+
+    @Override
+    public void progress(String note) {
+      worker.progress(run, note);
+    }
+
+    @Override
+    public void ended(Result result) {
+      runs.remove(run);
+      worker.ended(result, (world.now() - startedAt) * 1_000_000, world.now());
+    }
+  }
+}

@@ -1,0 +1,245 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import java.util.List;
+import java.util.Optional;
+
+/** What the manual promises of a task's submission, its awards and its end, for one ledger. */
+final class TaskChecks {
+  /** A task counts with so many bytes beside its id and its content. */
+  private static final int TASK_BYTES = 300;
+
+  /** The largest task that {@link Plans} draws. */
+  static final int MAX_TASK_BYTES = 2_100;
+
+  private final World world;
+  private final Model model;
+  private final SimulatedLedger ledger;
+
+  TaskChecks(World world, SimulatedLedger ledger) {
+    this.world = world;
+    this.model = world.model;
+    this.ledger = ledger;
+  }
+
+  /** Returns whether the retention of any task can be over. */
+  boolean mayForget() {
+    return world.scenario.has(Feature.SHORT_RETENTION) || world.now() >= Scenario.LONG_RETENTION;
+  }
+
+  /** Returns whether a ledger may treat an id as unknown. */
+  boolean mayBeUnknown(String id) {
+    return model.find(id).map(it -> !it.isOpen() && !it.isFailed() && mayForget()).orElse(true);
+  }
+
+  // ---- submissions
+
+  void checkSubmission(String id, TaskContent content, Verdict verdict) {
+    Optional<ModelTask> known = model.find(id);
+    List<String> after =
+        content.readSpec().after().tasks().stream().filter(ledger.id::keeps).toList();
+    boolean isSame = known.filter(it -> it.content.equals(content)).isPresent();
+    boolean isOpen = known.filter(ModelTask::isOpen).isPresent();
+    boolean isRight =
+        switch (verdict) {
+          case DONE ->
+              mayBeUnknown(id) && after.stream().allMatch(it -> model.find(it).isPresent());
+          case NO_PREDECESSOR -> mayBeUnknown(id) && after.stream().anyMatch(this::mayBeUnknown);
+          case EXISTS -> isOpen && isSame;
+          case CONFLICT -> isOpen && !isSame;
+          case ENDED -> known.isPresent() && !isOpen;
+          case FORGOTTEN -> known.isPresent() && mayBeUnknown(id);
+          default -> false;
+        };
+    assertTrue(isRight, () -> "the submission of %s is %s with %s".formatted(id, verdict, known));
+  }
+
+  /** Adds a task that the ledger has accepted to the model. */
+  ModelTask accept(String id, TaskContent content) {
+    assertTrue(mayBeUnknown(id), () -> "a second task has the id " + id);
+    world.coverage.addIf(model.find(id).isPresent(), Coverage.Situation.REUSED_ID);
+    ModelTask task = new ModelTask(id, world.plans.of(content.payload()), content, model.time);
+    task.submittedAt = ledger.checks.stamp.wall();
+    model.add(task);
+    return task;
+  }
+
+  /**
+   * Checks that the tasks that were admitted like this new one fit the disk. Submitted tasks have
+   * 90% of the bound. Children have a reserve of half the bound, and one child for each depth.
+   */
+  void checkDiskShare(ModelTask task) {
+    if (!world.scenario.has(Feature.SMALL_DISK)) {
+      return;
+    }
+    long capacity = world.scenario.settings().maxOpenBytes() / world.ledgers.size();
+    boolean isChild = task.id.contains(":");
+    long used =
+        model.open.stream()
+            .filter(it -> ledger.id.keeps(it.id) && it.kind.equals(task.kind))
+            .filter(it -> it.endings.isEmpty() && it.cleansUpAfter == null)
+            .filter(it -> isChild || !it.id.contains(":"))
+            .mapToLong(it -> TASK_BYTES + it.id.length() + it.content.length())
+            .sum();
+    long bound = isChild ? capacity * 3 / 2 + 3 * MAX_TASK_BYTES : capacity * 9 / 10;
+    assertTrue(
+        used <= bound, () -> "with %s, its kind has %d of %d bytes".formatted(task, used, bound));
+  }
+
+  // ---- awards
+
+  void checkAward(ModelTask task) {
+    assertFalse(task.isHeld, () -> task + " has two workers");
+    assertFalse(task.isAbandoned, () -> task + " gets an award after its parent was stopped");
+    Predecessors after = task.spec.after();
+    for (String other : after.tasks()) {
+      assertTrue(
+          model
+              .endingsSince(other, task.acceptedAt)
+              .anyMatch(it -> it.status == Status.COMPLETED || after.anyEnd()),
+          () -> task + " starts before its predecessor " + other);
+    }
+    if (!model.assignedIds.contains(task.id)) {
+      Stamp now = ledger.checks.stamp;
+      assertTrue(task.retryAt <= now.steady(), () -> task + " starts during its back-off");
+      assertTrue(
+          task.spec.notBefore() <= now.wall() || world.scenario.has(Feature.CLOCK_JUMPS),
+          () -> task + " starts too early");
+    }
+    task.spec.limit().filter(it -> !it.isRate()).ifPresent(limit -> checkLimit(task, limit));
+  }
+
+  private void checkLimit(ModelTask task, Limit limit) {
+    List<ModelTask> holders =
+        model.open.stream()
+            .filter(it -> it.isHeld && it.spec.limit().equals(task.spec.limit()))
+            .toList();
+    assertTrue(holders.size() < limit.max(), () -> task + " starts beside " + holders);
+    world.coverage.addIf(holders.size() == 1, Coverage.Situation.FULL_LIMIT);
+  }
+
+  /**
+   * Checks the starts under the rate limit, at the end of a seed. A run whose task was taken away
+   * does not count, because no ledger can know when such a run starts.
+   */
+  static void checkRate(World world) {
+    if (world.scenario.has(Feature.CLOCK_JUMPS)) {
+      return; // a new leader may take a jump for time that has passed
+    }
+    long[] starts =
+        world.ledgers.stream()
+            .flatMap(it -> it.checks.awards.stream())
+            .filter(it -> it.hasCounted && it.startedAt > 0)
+            .filter(it -> it.task.spec.limit().filter(Limit::isRate).isPresent())
+            .mapToLong(it -> it.startedAt)
+            .sorted()
+            .toArray();
+    for (int i = Plans.RATE.max(); i < starts.length; i++) {
+      long window = starts[i] - starts[i - Plans.RATE.max()];
+      assertTrue(window >= Plans.RATE.perMillis(), "too many starts until " + starts[i]);
+      world.coverage.addIf(window < 2 * Plans.RATE.perMillis(), Coverage.Situation.FULL_RATE);
+    }
+  }
+
+  // ---- ends
+
+  /** Checks that the latest run has ended with this outcome, and returns its output. */
+  Bytes takeReport(ModelTask task, Outcome outcome) {
+    Result report = task.award.report;
+    assertTrue(
+        report != null && report.outcome() == outcome, () -> task + " has reported " + report);
+    task.award.hasCounted = true;
+    checkStored(task, report.commands());
+    return report.output();
+  }
+
+  /** Checks that the ledger has the entries of these commands. */
+  static void checkStored(ModelTask task, List<StepCommand> commands) {
+    for (StepCommand command : commands) {
+      assertTrue(
+          command.name().equals(StepNames.STATE)
+              || task.generation.stored.containsKey(command.entry()),
+          () -> task + " has lost " + command.entry());
+    }
+  }
+
+  boolean isTimeout(ModelTask task, String error) {
+    boolean isTimeout = task.spec.attempts().timeoutMillis() > 0 && error.contains("time-out");
+    world.coverage.addIf(isTimeout, Coverage.Situation.TIMEOUT);
+    return isTimeout;
+  }
+
+  /** Checks that an end has its cause. */
+  void checkEnd(ModelTask task, boolean isByRun, End end) {
+    boolean hasCause =
+        switch (end.status()) {
+          case COMPLETED -> isByRun && end.output().equals(takeReport(task, Outcome.SUCCESS));
+          case FAILED -> isByRun ? hasRunFailed(task, end) : hasPredecessorFailed(task);
+          case EXPIRED -> task.spec.deadline() <= end.at();
+          case CANCELLED -> isCancelled(task);
+        };
+    assertTrue(
+        hasCause, () -> task + " ends without a cause: " + end + " " + end.output().asUtf8());
+  }
+
+  private boolean isCancelled(ModelTask task) {
+    return model.cancelledIds.contains(task.id)
+        || task.spec.group().filter(model.cancelledGroups::contains).isPresent()
+        || (task.parent != null && task.parent.isStopped() && !task.plan.isDetached);
+  }
+
+  private boolean hasPredecessorFailed(ModelTask task) {
+    long failed = model.countFailedPredecessors(task);
+    world.coverage.addIf(failed > 1, Coverage.Situation.SECOND_FAILED_PREDECESSOR);
+    return !task.spec.after().anyEnd()
+        && (failed > 0 || task.spec.after().tasks().stream().anyMatch(this::wasForgottenElsewhere));
+  }
+
+  /** Returns whether another ledger may have forgotten a task before it was asked for its end. */
+  private boolean wasForgottenElsewhere(String id) {
+    return !ledger.id.keeps(id) && (model.withId(id).size() > 1 || !world.ledgerOf(id).knows(id));
+  }
+
+  private boolean hasRunFailed(ModelTask task, End end) {
+    String error = end.output().asUtf8();
+    boolean isLastAttempt = task.failures >= task.spec.retries();
+    Result report = task.award.report;
+    if (report != null && report.output().equals(end.output())) {
+      task.award.hasCounted = true;
+      return switch (report.outcome()) {
+        case FAILURE -> isLastAttempt && !end.isPermanent();
+        case PERMANENT_FAILURE -> end.isPermanent();
+        case WRONG_VERSION -> true;
+        default -> false;
+      };
+    } else if (error.contains("history is full")) {
+      world.coverage.add(Coverage.Situation.FULL_HISTORY);
+      return report != null && mayOverflow(task, report.commands());
+    }
+    return isTimeout(task, error) ? isLastAttempt : task.losses >= 9;
+  }
+
+  /** Returns whether the commands may not fit, beside the ledger's mark and the published state. */
+  private boolean mayOverflow(ModelTask task, List<StepCommand> commands) {
+    LedgerBounds bounds = world.scenario.bounds();
+    int bytes = commands.stream().mapToInt(StepCommand::entryBytes).sum();
+    return task.generation.stored.size() + 2 + commands.size() > bounds.historyEntries()
+        || task.generation.bytes + 20 + task.state.length() + bytes > bounds.historyBytes();
+  }
+}
