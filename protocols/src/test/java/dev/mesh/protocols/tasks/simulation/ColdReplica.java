@@ -1,39 +1,61 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Rows;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.simulation.SimulatedLedger.CommittedEntry;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * A replica that starts from its disk before each entry, and writes a checkpoint after it. So all
  * that an entry touches is read and written, and can be counted from outside.
  */
 final class ColdReplica implements Rows {
+  /** Fewer bytes of padding in a row may be parts of numbers. */
+  private static final int LEAST_PADDING = 8;
+
   private final World world;
   private final MemoryRows disk = new MemoryRows();
   private long rows;
   private long bytes;
 
+  // Of all tasks so far.
+  private int largestTask;
+  private int longestHistory;
+
   ColdReplica(World world) {
     this.world = world;
   }
 
+  /** Checks that only the last change of an entry passes the size, and by a bounded amount. */
   static void checkSize(World world, CommittedEntry entry) {
-    world.coverage.addIf(
-        entry.bytes().length() > world.scenario.bounds().entryBytes(),
-        Coverage.Situation.FULL_ENTRY);
+    int full = world.scenario.bounds().entryBytes();
+    int size = entry.bytes().length();
+    world.coverage.addIf(size > full, Coverage.Situation.FULL_ENTRY);
+    assertTrue(
+        size <= full + Math.max(full, 2 * TaskChecks.MAX_TASK_BYTES),
+        () -> "an entry has " + size + " bytes");
   }
 
   NavigableMap<Key, Bytes> rows() {
     return disk.rows;
   }
 
-  void apply(CommittedEntry entry) {
+  /**
+   * @param after a replica that has applied the entry
+   */
+  void apply(CommittedEntry entry, LedgerState after) {
     LedgerState state = new LedgerState(this, world.scenario.bounds());
     rows = 0;
     bytes = 0;
@@ -43,6 +65,51 @@ final class ColdReplica implements Rows {
           count(value.orElse(Bytes.EMPTY));
           disk.write(key, value);
         });
+    after.forEachTask(
+        task -> {
+          largestTask = Math.max(largestTask, task.record().bytes());
+          longestHistory = Math.max(longestHistory, task.record().steps().finished().size());
+        });
+    if (world.scenario.level2At() == 0) {
+      checkWork();
+      checkCopies();
+    }
+  }
+
+  /**
+   * Checks the work of an entry. Each kind of work may touch a lot of tasks, each with a few rows.
+   * Beyond that, an entry may go through a few histories, and write the ledger's counters and its
+   * open page. No term grows with the number of tasks.
+   */
+  private void checkWork() {
+    LedgerBounds bounds = world.scenario.bounds();
+    STATS.merge("rows lot " + bounds.lot() + " limits " + (world.scenario.has(Feature.LIMITS) || world.scenario.has(Feature.RATES)), rows - longestHistory, Math::max);
+    STATS.merge("bytes lot " + bounds.lot(), bytes - 4L * largestTask - 3L * bounds.pageWeight(), Math::max);
+  }
+
+  static final Map<String, Long> STATS = new TreeMap<>();
+
+  /** Checks the space of the results that successors share, and of those in letters. */
+  private void checkCopies() {
+    LedgerBounds bounds = world.scenario.bounds();
+    long inLetters = countResultBytes(Table.OUTBOX);
+    assertTrue(
+        inLetters <= (world.ledgers.size() - 1) * (bounds.lotBytes() + TaskChecks.MAX_TASK_BYTES),
+        () -> "letters hold " + inLetters + " bytes of results");
+    if (world.scenario.has(Feature.SMALL_DISK)) {
+      long capacity = world.scenario.settings().maxOpenBytes() / world.ledgers.size();
+      long shared = countResultBytes(Table.SHARED);
+      assertTrue(
+          shared <= Math.max(capacity * 3 / 2, bounds.historyBytes()),
+          () -> "successors share " + shared + " bytes of results");
+    }
+  }
+
+  private long countResultBytes(Table table) {
+    return disk.rows.subMap(table.key(), table.key().end()).values().stream()
+        .mapToLong(row -> IntStream.range(0, row.length()).filter(i -> row.at(i) == Handler.RESULT_PADDING).count())
+        .map(count -> count < LEAST_PADDING ? 0 : count)
+        .sum();
   }
 
   private void count(Bytes value) {

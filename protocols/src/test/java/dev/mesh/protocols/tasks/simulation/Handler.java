@@ -156,11 +156,7 @@ final class Handler {
     }
   }
 
-  void storedShim(String name) {
-    if (isBlocked && unstored.get(unstored.size() - 1).entry().equals(name)) {
-      stored();
-    }
-  }
+  
 
   /** Interrupts a run whose result is no longer wanted. */
   void stop() {

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Follows the committed changes of one ledger in the {@link Model}. Checks the verdict of each
@@ -70,7 +71,7 @@ final class LogChecks implements Changes {
     this.ledger = ledger;
     this.tasks = new TaskChecks(world, ledger);
     this.workflows = new WorkflowChecks(world, ledger, tasks);
-    this.recorded = world.coverage.recording(this, this::beginChange);
+    this.recorded = world.coverage.recording(this, this::log);
   }
 
   /**
@@ -88,13 +89,17 @@ final class LogChecks implements Changes {
     workflows.endEntry();
   }
 
-  private void beginChange(Method change, Object[] arguments) {
-    if (change.getReturnType() == Verdict.class) {
-      model.time++;
-      verdict = LedgerEntry.verdict(verdicts, changes++);
-      world.coverage.add(verdict);
-      world.log(
-          () -> "  %s %s %.300s".formatted(verdict, change.getName(), Arrays.toString(arguments)));
+  @Override
+  public Verdict apply(String task, Function<Changes, Verdict> change) {
+    model.time++;
+    verdict = LedgerEntry.verdict(verdicts, changes++);
+    world.coverage.add(verdict);
+    return change.apply(recorded);
+  }
+
+  private void log(Method change, Object[] fields) {
+    if (change.getReturnType() == Verdict.class && !change.getName().equals("apply")) {
+      world.log(() -> "  %s %s %.300s".formatted(verdict, change.getName(), Arrays.toString(fields)));
     }
   }
 
@@ -120,6 +125,11 @@ final class LogChecks implements Changes {
   /** Follows a report, which counts only with the latest fencing token. */
   private Verdict report(String id, long token, Consumer<ModelTask> effect) {
     return change(id, open(id).filter(it -> it.accepts(token)), effect);
+  }
+
+  private Verdict doneAtLevel2() {
+    assertTrue(ledger.isAtLevel2(), "a release of level 1 cannot read this change");
+    return done();
   }
 
   private Verdict done() {
@@ -159,7 +169,7 @@ final class LogChecks implements Changes {
     assertTrue(
         paused.getOrDefault(task.kind, Long.MAX_VALUE) > draftedAfter,
         () -> task + " gets an award while its kind is paused");
-    tasks.checkAward(task);
+    tasks.checkAward(task, draftedAfter);
     task.award = new ModelTask.Award(task, awards.size() + 1, winner);
     task.award.startedAt = winner.isOutside() ? stamp.wall() : 0;
     awards.add(task.award);
@@ -197,6 +207,7 @@ final class LogChecks implements Changes {
             assertEquals(tasks.takeReport(task, Outcome.FAILURE).asUtf8(), error);
           }
           task.retryAt = notBefore;
+ task.retriedAt = model.time;
           endRun(task);
         });
   }
@@ -317,7 +328,7 @@ final class LogChecks implements Changes {
   private void dropped() {
     assertTrue(tasks.mayForget(), "the ledger drops tasks before their retention is over");
     for (String group : List.of(Plans.GROUPS.get(0), Plans.GROUPS.get(1), Plans.ORPHAN_GROUP)) {
-      if (model.open.stream().noneMatch(it -> it.isIn(group) && ledger.id.keeps(it.id))) {
+      if (ledger.openTasks().noneMatch(it -> it.isIn(group))) {
         idleGroups.add(group);
       }
     }
@@ -355,7 +366,33 @@ final class LogChecks implements Changes {
     return done();
   }
 
+  @Override
+  public Verdict cancelGroup(String name) {
+    ledger.openTasks().filter(it -> it.isIn(name)).forEach(it -> it.isInCancelledGroup = true);
+    return doneAtLevel2();
+  }
+
+  @Override
+  public Verdict groupCancelled(String name, long order) {
+    assertTrue(
+        verdict == Verdict.STALE || ledger.openTasks().noneMatch(it -> it.isIn(name) && it.isInCancelledGroup),
+        () -> "a task outlives the cancel of group " + name);
+    return verdict;
+  }
+
+  @Override
+  public Verdict boundResults(long bytes) {
+    return doneAtLevel2();
+  }
+
   // ---- other ledgers
+
+  @Override
+  public Verdict shelve(String id) {
+    assertTrue(ledger.isAtLevel2());
+    return yieldPermit(id);
+  }
+
 
   @Override
   public Verdict grant(String ticket) {

@@ -140,6 +140,9 @@ final class ModelTask {
   /** The end of the pause before a retry, by the steady clock. */
   long retryAt;
 
+/** When the ledger recorded that pause, by {@link Model#time}. */
+ long retriedAt;
+
   /** The entries that the handler waits for. */
   List<String> awaits = List.of();
 
@@ -150,6 +153,8 @@ final class ModelTask {
 
   /** Whether the task must be cancelled with its parent. */
   boolean isAbandoned;
+
+  boolean isInCancelledGroup;
 
   /** The task that this one cleans up after; null for other tasks. */
   ModelTask cleansUpAfter;

@@ -31,6 +31,7 @@ record Scenario(
   static final long LONG_RETENTION = 1_000 * HOUR;
 
   private static final long AMPLE_BYTES = 64 << 20;
+ private static final int AMPLE_LINES = 1_000;
 
   static Scenario draw(SeededRandom draws) {
     Set<Feature> features = EnumSet.noneOf(Feature.class);
@@ -62,7 +63,7 @@ record Scenario(
         /* lot= */ draws.pick(List.of(1, 2, 4, 8)),
         /* copiedBytes= */ draws.pick(List.of(8, 64)),
         /* shown= */ 1 + draws.below(4),
-        /* lines= */ draws.pick(List.of(6, 100, 100, 100)),
+        /* lines= */ draws.chance(15) ? 8 : AMPLE_LINES,
         /* pausedKinds= */ 1 + draws.below(2),
         /* pageWeight= */ draws.pick(List.of(200, 1_000, 4_000)),
         /* droppedIds= */ draws.pick(List.of(2, 10, 100)));
@@ -90,7 +91,9 @@ record Scenario(
         features, ledgers, slots, LedgerBounds.DEFAULT, settings, faultMillis, NEVER);
   }
 
-  boolean has(Feature feature) {
+  boolean hasFewLines() { return bounds.lines() < AMPLE_LINES; }
+
+ boolean has(Feature feature) {
     return features.contains(feature);
   }
 

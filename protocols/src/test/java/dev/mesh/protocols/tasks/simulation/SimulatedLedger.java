@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -25,6 +26,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The replicated log of one ledger, and the desk of its leader. An entry is committed a little
@@ -101,7 +103,9 @@ final class SimulatedLedger {
     return committedAt;
   }
 
-  boolean isIdle() {
+  boolean isAtLevel2() { return highestLevel >= 2; }
+
+ boolean isIdle() {
     return desk != null && desk.isIdle() && !observer.hasWorkLeft();
   }
 
@@ -119,8 +123,9 @@ final class SimulatedLedger {
     return observer.ended().find(task).isPresent();
   }
 
-  int countOpenTasks() {
-    return (int) world.model.open.stream().filter(it -> id.keeps(it.id)).count();
+  /** Returns the open tasks that the model has for this ledger. */
+  Stream<ModelTask> openTasks() {
+    return world.model.open.stream().filter(it -> id.keeps(it.id));
   }
 
   // ---- leaders
@@ -216,7 +221,8 @@ final class SimulatedLedger {
 
   private void flush() {
     propose();
-    Desk.Output output = desk.takeOutput();
+    desk.takeFaults().forEach(fault -> fail("a rule of the desk has thrown", fault));
+ Desk.Output output = desk.takeOutput();
     output.answers().forEach(this::answer);
     output.reads().forEach(read -> answer(read.caller(), List.of(read.answer().get())));
     output.orders().forEach((to, orders) -> world.wire.send(leader.id, to, this, orders));
@@ -291,7 +297,7 @@ final class SimulatedLedger {
     entries.add(entry);
     checks.follow(entry.bytes(), verdicts, proposal.draftedAfter());
     ColdReplica.checkSize(world, entry);
-    cold.ifPresent(it -> it.apply(entry));
+    cold.ifPresent(it -> it.apply(entry, observer));
     return verdicts;
   }
 

@@ -170,12 +170,7 @@ final class SimulatedPeer {
     if (!leaders.get(ledger.id.number()).isOutdated(term)) {
       learnLeader(ledger, leader, term);
       worker.receive(ledger.id.number(), orders, this::withdraw, world.now()).forEach(this::stop);
-      orders
-          .stored()
-          .forEach(
-              it ->
-                  Optional.ofNullable(runs.get(it.run()))
-                      .ifPresent(run -> run.storedShim(it.name())));
+      worker.takeStored().forEach(it -> Optional.ofNullable(runs.get(it.run())).ifPresent(Handler::stored));
       flush();
     }
   }

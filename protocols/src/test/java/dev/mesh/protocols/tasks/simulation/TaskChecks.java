@@ -91,8 +91,7 @@ final class TaskChecks {
     long capacity = world.scenario.settings().maxOpenBytes() / world.ledgers.size();
     boolean isChild = task.id.contains(":");
     long used =
-        model.open.stream()
-            .filter(it -> ledger.id.keeps(it.id) && it.kind.equals(task.kind))
+        ledger.openTasks().filter(it -> it.kind.equals(task.kind))
             .filter(it -> it.endings.isEmpty() && it.cleansUpAfter == null)
             .filter(it -> isChild || !it.id.contains(":"))
             .mapToLong(it -> TASK_BYTES + it.id.length() + it.content.length())
@@ -104,7 +103,10 @@ final class TaskChecks {
 
   // ---- awards
 
-  void checkAward(ModelTask task) {
+  /**
+   * @param decidedAfter a {@link Model#time} before the leader decided on the award
+   */
+  void checkAward(ModelTask task, long decidedAfter) {
     assertFalse(task.isHeld, () -> task + " has two workers");
     assertFalse(task.isAbandoned, () -> task + " gets an award after its parent was stopped");
     Predecessors after = task.spec.after();
@@ -117,7 +119,8 @@ final class TaskChecks {
     }
     if (!model.assignedIds.contains(task.id)) {
       Stamp now = ledger.checks.stamp;
-      assertTrue(task.retryAt <= now.steady(), () -> task + " starts during its back-off");
+      // The late failure of a lost worker may overtake the next award.
+ assertTrue(task.retryAt <= now.steady() || task.retriedAt > decidedAfter, () -> task + " starts during its back-off");
       assertTrue(
           task.spec.notBefore() <= now.wall() || world.scenario.has(Feature.CLOCK_JUMPS),
           () -> task + " starts too early");

@@ -35,7 +35,7 @@ public final class TaskSimulation {
   private static final long QUIET_TICK_MILLIS = 900;
 
   /** The longest time for a phase without faults. */
-  private static final long MAX_PHASE_MILLIS = 600_000;
+  private static final long MAX_PHASE_MILLIS = 300_000;
 
   private final World world;
   private final Faults faults;

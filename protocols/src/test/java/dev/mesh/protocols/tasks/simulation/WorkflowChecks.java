@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.SharedValue;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
@@ -69,8 +70,20 @@ final class WorkflowChecks {
           task.isOpen() == found.isOpen() && task.isHeld == found.isHeld(),
           () -> task + " is stored as " + found);
       open += found.isOpen() ? 1 : 0;
+      if (world.scenario.level2At() == 0 && task.isOpen() && task.endings.isEmpty() && task.cleansUpAfter == null) {
+        checkCopies(task, found);
+      }
     }
-    assertEquals(ledger.countOpenTasks(), open, "the number of open tasks");
+    assertEquals(ledger.openTasks().count(), open, "the number of open tasks");
+  }
+
+  /** Checks that a successor has no copy of its own of a large result. */
+  private void checkCopies(ModelTask task, TaskRecord found) {
+    int most = Math.max(SharedValue.MIN_BYTES, world.scenario.bounds().copiedBytes());
+    for (String other : task.spec.after().tasks()) {
+      int bytes = found.steps().find(StepNames.AFTER + other).map(it -> it.result().length()).orElse(0);
+      assertTrue(bytes <= most, () -> task + " has a copy of the result of " + other);
+    }
   }
 
   private ModelTask acceptCleanup(TaskRecord found) {
@@ -162,7 +175,7 @@ final class WorkflowChecks {
     task.awaits = wait.entries();
     if (wait.step().equals("room:")) {
       world.coverage.add(Coverage.Situation.CHILD_WITHOUT_ROOM);
-      assertTrue(world.scenario.has(Feature.SMALL_DISK), () -> task + " waits for room");
+      assertTrue(world.scenario.has(Feature.SMALL_DISK) || world.scenario.hasFewLines(), () -> task + " waits for room");
       List<StepCommand> reported = task.award.report.commands();
       TaskChecks.checkStored(task, reported.stream().filter(WorkflowChecks::isStep).toList());
     } else {
