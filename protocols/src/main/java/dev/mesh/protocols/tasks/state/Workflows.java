@@ -71,7 +71,9 @@ final class Workflows {
     }
     String id = StepNames.childId(task.id(), command.name());
     if (command instanceof StepCommand.RefuseChild it) {
-      return refused(steps, it.name(), new Started.Child(id, it.check(), true), it.why());
+      // A child from before a fresh start may have the id, and must not pass for this one.
+      String unused = entry.worksInLots() ? freeId(id) : id;
+      return refused(steps, it.name(), new Started.Child(unused, it.check(), true), it.why());
     }
     StepCommand.StartChild it = (StepCommand.StartChild) command;
     return isFromOldRun(id, task, it)

@@ -417,4 +417,18 @@ class WorkflowsTest {
     String error = desk.view("t").record().end().orElseThrow().output().asUtf8();
     assertTrue(error.startsWith("the history is full at 'too-much'"), error);
   }
+
+  @Test
+  void aRefusedChildDoesNotGetTheResultOfAChildFromBeforeAFreshStart() {
+    Bytes afresh = new Continuation(Bytes.EMPTY, List.of()).toBytes();
+    desk.end(A, start("p"), Outcome.CONTINUED, afresh, child("run:1", "other", false));
+    await(desk.award(A), "signal:add", new StepCommand.RefuseChild("run:1", "other", "too large"));
+    desk.offer(B, 1, "other");
+
+    desk.end(B, desk.award(B), Outcome.SUCCESS, "of the earlier child");
+    queue("p", "1", "wake up");
+
+    assertEquals(
+        List.of("start:run:1", "ended:run:1", "sent:add:1", "signal:add"), names(desk.award(A)));
+  }
 }
