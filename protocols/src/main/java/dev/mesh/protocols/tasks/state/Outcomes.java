@@ -53,10 +53,11 @@ public final class Outcomes {
             : steps.plus(failure(name, now, "task '%s' %s".formatted(other, why))));
   }
 
-  /** Returns the history of a successor with a result, which is shared if it is large. */
+  /** Returns the history of a successor with a result. Open tasks share a large result. */
   private static Steps withResultOf(TaskRow task, String other, Step result, LedgerState state) {
     Steps steps = task.record().steps();
     if (!state.entry.worksInLots()
+        || !task.record().isOpen()
         || result.result().length() <= Math.max(SharedValue.MIN_BYTES, state.bounds.copiedBytes())
         || !fits(steps, result, state.bounds)) {
       return withResult(steps, other, result, state.bounds);

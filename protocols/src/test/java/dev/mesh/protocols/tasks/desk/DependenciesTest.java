@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -143,5 +144,20 @@ class DependenciesTest {
 
     assertEquals(Call.Phase.QUEUED, desk.view("runs").phase());
     assertEquals(Call.Phase.FAILED, desk.view("fails").phase());
+  }
+
+  @Test
+  void aFailedSuccessorLeavesNoSharedResultBehind() {
+    desk.offer(A, 2);
+    AwardedTask fails = desk.start("fails");
+    AwardedTask completes = desk.start("completes");
+    desk.submitAfter("successor", "fails", "completes");
+    desk.end(A, fails, Outcome.PERMANENT_FAILURE, "no");
+    desk.end(A, completes, Outcome.SUCCESS, "x".repeat(1_000));
+
+    desk.pass(2 * DeskFixture.SETTINGS.failedRetentionMillis());
+    desk.checkpoint();
+
+    assertEquals(0, desk.disk.size(Table.SHARED));
   }
 }
