@@ -34,6 +34,9 @@ public record Orders(
     List<StepId> stored,
     List<AwardId> revoked,
     List<AwardId> recalled) {
+  /** In place of a {@link #bid}, makes the worker report its bid and its load again. */
+  public static final long REPORT_AGAIN = -1;
+
   /** Asks a worker for its standing bid, because the leader has none. */
   public static Orders askingForBid(WorkerId worker) {
     return new Orders(

@@ -242,6 +242,7 @@ public final class Desk {
         updateWaiting();
       }
       queues.dropEmpty();
+      workers.present().forEach(WorkerAccount::checkSilence);
       Set<String> inUse = awards.check(present, now);
       return Optional.of(new Sessions(inUse, calls.takeUnusedSessions(inUse)));
     }

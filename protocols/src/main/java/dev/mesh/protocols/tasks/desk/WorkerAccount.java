@@ -18,6 +18,9 @@ import java.util.Set;
  * The state of one worker as the leader of the ledger sees it, and the next orders for that worker.
  */
 final class WorkerAccount implements Bidder {
+  /** A worker that seems full is asked for a report after so many checks without one. */
+  private static final int MAX_SILENT_CHECKS = 5;
+
   private final WorkerId id;
   private StandingBid bid;
   private double reputation;
@@ -43,6 +46,9 @@ final class WorkerAccount implements Bidder {
   /** Whether the receipt of the latest bid must still be confirmed. */
   private boolean bidIsNew;
 
+  private int silentChecks;
+  private boolean needsReport;
+
   WorkerAccount(WorkerId id, StandingBid bid) {
     this.id = id;
     this.bid = bid;
@@ -58,6 +64,7 @@ final class WorkerAccount implements Bidder {
    */
   boolean update(WorkerReport report, double latestReputation) {
     reputation = latestReputation;
+    silentChecks = 0;
     held = report.held();
     awardsSeen = Math.max(awardsSeen, Math.min(awardsSent, report.awardsSeen()));
     if (report.bid().isEmpty()) {
@@ -70,6 +77,18 @@ final class WorkerAccount implements Bidder {
         || !bid.kinds().equals(before.kinds())
         || !bid.capabilities().equals(before.capabilities())
         || !bid.shards().equals(before.shards());
+  }
+
+  /**
+   * Asks a worker that seems full for a report if it has been silent for some checks. A worker
+   * sends its load only once, so a lost report or a lost award could leave it without tasks for
+   * ever.
+   */
+  void checkSilence() {
+    if (!isDraining() && !hasRoom() && ++silentChecks >= MAX_SILENT_CHECKS) {
+      silentChecks = 0;
+      needsReport = true;
+    }
   }
 
   // ---- awards
@@ -110,6 +129,7 @@ final class WorkerAccount implements Bidder {
   /** Returns whether there are orders to send. */
   boolean hasOrders() {
     return bidIsNew
+        || needsReport
         || !awards.isEmpty()
         || !confirmed.isEmpty()
         || !stored.isEmpty()
@@ -118,22 +138,17 @@ final class WorkerAccount implements Bidder {
   }
 
   Orders takeOrders() {
+    long knownBid = needsReport ? Orders.REPORT_AGAIN : bid.number();
     Orders orders =
         new Orders(
-            id.incarnation(),
-            awardsSent,
-            bid.number(),
-            awards,
-            confirmed,
-            stored,
-            revoked,
-            recalled);
+            id.incarnation(), awardsSent, knownBid, awards, confirmed, stored, revoked, recalled);
     awards = new ArrayList<>();
     confirmed = new ArrayList<>();
     stored = new ArrayList<>();
     revoked = new ArrayList<>();
     recalled = new ArrayList<>();
     bidIsNew = false;
+    needsReport = false;
     return orders;
   }
 

@@ -9,8 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.Worker;
+import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the award of a waiting task to a named peer. */
@@ -76,5 +80,23 @@ class AssignmentTest {
     desk.submit("t");
 
     assertRefused(assign("t", A), "kind 'work' is paused");
+  }
+
+  @Test
+  void aWorkerWhoseAwardWasLostIsAskedForItsLoad() {
+    Worker worker = new Worker(A, 1, 1 << 20, 1);
+    desk.offer(A, 1);
+    worker.receive(0, desk.orders.get(A.peer()), run -> false, 0);
+    desk.start("lost");
+    desk.call(new Call.Cancel(desk.nextCall(), "lost"));
+    desk.submit("next");
+    assertEquals(Optional.empty(), worker.report(0, 0));
+
+    IntStream.range(0, 5).forEach(i -> desk.pass(1_000));
+    worker.receive(0, desk.orders.get(A.peer()), run -> false, 5_000);
+
+    WorkerReport report = worker.report(0, 5_000).orElseThrow();
+    assertEquals(0, report.held());
+    assertEquals(1, report.awardsSeen());
   }
 }
