@@ -197,11 +197,23 @@ final class Claims {
     }
   }
 
+  /**
+   * Serves the claims whose next task no peer can run, and ranks before all that peers can.
+   * Otherwise the later tasks of peers would take every permit of a limit that they share.
+   */
+  void assignAheadOfPeers() {
+    Optional<Place> ofPeers = waiting.isEmpty() ? Optional.empty() : queue.firstForPeers();
+    if (ofPeers.isPresent()) {
+      Predicate<Place> isAhead = it -> Place.BY_RANK.compare(it, ofPeers.get()) < 0;
+      waiting.removeIf(it -> queue.nextFor(it.claim()).filter(isAhead).isPresent() && assign(it));
+    }
+  }
+
   /** Awards tasks to a program, and returns whether there were any. */
   private boolean assign(Waiting it) {
     Batch batch = new Batch();
     while (batch.uncommitted < it.claim().wanted().max() && batch.bytes < MAX_ANSWER_BYTES) {
-      Optional<Position> next = queue.nextFor(it.claim());
+      Optional<Position> next = queue.nextFor(it.claim()).map(Place::position);
       if (next.isEmpty()) {
         break;
       }

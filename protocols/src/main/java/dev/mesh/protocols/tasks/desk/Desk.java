@@ -286,6 +286,7 @@ public final class Desk {
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
   public Optional<Bytes> takeEntry() {
     chores.run();
+    calls.claims().assignAheadOfPeers();
     queue.assign();
     calls.assignClaimed();
     // The next leader must learn of a jump of the clock, even if nothing else happens.

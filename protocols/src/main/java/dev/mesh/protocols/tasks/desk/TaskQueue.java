@@ -184,8 +184,13 @@ final class TaskQueue {
         });
   }
 
+  /** Returns the first due task that a peer can run, also if all such peers are busy. */
+  Optional<Place> firstForPeers() {
+    return waiting.firstForPeers();
+  }
+
   /** Returns the next task for a program outside the mesh. */
-  Optional<Position> nextFor(Claim claim) {
+  Optional<Place> nextFor(Claim claim) {
     Wanted wanted = claim.wanted();
     String name = claim.worker().peer().value();
     if (!hasRoom()) {
@@ -196,12 +201,10 @@ final class TaskQueue {
           .filter(it -> it.permit().isShelved() || state.hasPermitFor(it, desk.now()))
           .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
           .flatMap(TaskRow::turn)
-          .filter(it -> it.position().due() <= it.line().time(desk.stamp()))
-          .map(Place::position);
+          .filter(it -> it.position().due() <= it.line().time(desk.stamp()));
     }
     return due(it -> wanted.accepts(it) && !it.avoided().contains(name), 1).stream()
-        .min(Place.BY_RANK)
-        .map(Place::position);
+        .min(Place.BY_RANK);
   }
 
   /** Returns the first tasks of each line that wait only for a worker. */

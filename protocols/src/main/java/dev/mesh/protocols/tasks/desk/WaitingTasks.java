@@ -91,13 +91,21 @@ final class WaitingTasks {
    */
   void assign(BiPredicate<Position, WorkerAccount> award) {
     lines.serve(
-        requirement -> !market(requirement).candidates().isEmpty(),
+        this::hasPeers,
         task -> {
           Market market = market(task.line().requirement());
           Optional<WorkerAccount> winner =
               market.rule().choose(task.position().id(), market.candidates());
           return winner.isPresent() && award.test(task.position(), winner.get());
         });
+  }
+
+  private boolean hasPeers(Bytes requirement) {
+    return !market(requirement).candidates().isEmpty();
+  }
+
+  Optional<Place> firstForPeers() {
+    return lines.due(this::hasPeers).stream().min(Place.BY_RANK);
   }
 
   /** Returns the first due tasks of each line whose requirement is wanted and not paused. */

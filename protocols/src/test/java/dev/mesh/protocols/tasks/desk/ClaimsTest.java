@@ -20,6 +20,7 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Optional;
@@ -242,5 +243,20 @@ class ClaimsTest {
 
   private static Requirement requirement(String kind, Set<String> capabilities) {
     return new Requirement(kind, capabilities, Way.AUCTION);
+  }
+
+  @Test
+  void aProgramGetsAPermitBeforeTheLaterTasksOfPeers() {
+    Limit one = new Limit("one", 1, 0);
+    desk.offer(A, 5, "of-peers");
+    desk.submit("first", "of-peers", one);
+    AwardedTask first = desk.award(A);
+    desk.submit("second", "work", one);
+    desk.submit("third", "of-peers", one);
+    desk.call(claim(Optional.empty(), 1, 10_000));
+
+    desk.complete(A, first);
+
+    assertEquals(List.of("second"), ids());
   }
 }
