@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -49,8 +50,8 @@ final class Chores {
   private final LineHeads tickets;
   private final Map<String, Pass> cancels = new LinkedHashMap<>();
 
-  /** When each task began to hold tickets back. */
-  private final Map<String, Long> rivals = new HashMap<>();
+  /** When each task began to hold tickets back. A task that waits again has another position. */
+  private final Map<Position, Long> rivals = new HashMap<>();
 
   /** The work of the chores that are not committed yet. */
   private long uncommitted;
@@ -132,10 +133,12 @@ final class Chores {
         || Place.BY_RANK.compare(rival, ticket) > 0
         || !desk.hasAnyWorkerFor(rival.line().requirement())) {
       return false;
+    } else if (ticket.line().priority() == Line.SHELVED_PRIORITY) {
+      return true;
     } else if (rivals.size() >= MAX_RIVALS) {
       rivals.clear();
     }
-    long since = rivals.computeIfAbsent(rival.position().id(), any -> desk.now());
+    long since = rivals.computeIfAbsent(rival.position(), any -> desk.now());
     return (desk.now() - since) % HOLD_BACK_EVERY_MILLIS < HOLD_BACK_MILLIS;
   }
 

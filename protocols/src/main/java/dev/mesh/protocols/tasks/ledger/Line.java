@@ -13,6 +13,9 @@ import dev.mesh.protocols.placement.Requirement;
  * @param shard the shard of tasks that are placed by hash; 0 for other tasks
  */
 public record Line(Purpose purpose, Bytes requirement, int priority, int shard, Timing timing) {
+  /** The priority of a ticket whose task no worker can run, see {@link Changes#shelve}. */
+  public static final int SHELVED_PRIORITY = Byte.MIN_VALUE;
+
   public static final Line DEADLINES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.WALL);
 
   /** The tasks that must end because of another task, or give up a permit or a restriction. */

@@ -186,7 +186,7 @@ final class Limits {
       return released.with(task.waits().overAt(now));
     }
     Line line = task.turn().orElseThrow().line();
-    int priority = isShelved ? Byte.MIN_VALUE : Math.min(0, line.priority());
+    int priority = isShelved ? Line.SHELVED_PRIORITY : Math.min(0, line.priority());
     Place last =
         new Place(
             new Line(
