@@ -133,7 +133,9 @@ final class AnswerChecks {
       boolean isByLines = refusal.message().contains("combinations");
       world.coverage.add(
           isByLines ? Coverage.Situation.TOO_MANY_LINES : Coverage.Situation.FULL_DISK_SHARE);
-      assertTrue(isByLines ? world.scenario.hasFewLines() : world.scenario.has(Feature.SMALL_DISK), refusal::message);
+      assertTrue(
+          isByLines ? world.scenario.hasFewLines() : world.scenario.has(Feature.SMALL_DISK),
+          refusal::message);
     } else if (refusal.reason() == Reason.NOT_FOUND && call instanceof Call.GetGroup it) {
       checkGroup(it.group(), TaskGroup.EMPTY);
     } else if (refusal.reason() == Reason.NOT_FOUND || refusal.reason() == Reason.GONE) {

@@ -11,10 +11,8 @@ import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.simulation.SimulatedLedger.CommittedEntry;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -83,11 +81,12 @@ final class ColdReplica implements Rows {
    */
   private void checkWork() {
     LedgerBounds bounds = world.scenario.bounds();
-    STATS.merge("rows lot " + bounds.lot() + " limits " + (world.scenario.has(Feature.LIMITS) || world.scenario.has(Feature.RATES)), rows - longestHistory, Math::max);
-    STATS.merge("bytes lot " + bounds.lot(), bytes - 4L * largestTask - 3L * bounds.pageWeight(), Math::max);
+    long mostRows = 40 + 25L * bounds.lot() + 2L * longestHistory;
+    long mostBytes = 2 * bounds.lotBytes() + 4L * largestTask + 3L * bounds.pageWeight();
+    assertTrue(rows <= mostRows, () -> "an entry touches %d rows of %d".formatted(rows, mostRows));
+    assertTrue(
+        bytes <= mostBytes, () -> "an entry touches %d bytes of %d".formatted(bytes, mostBytes));
   }
-
-  static final Map<String, Long> STATS = new TreeMap<>();
 
   /** Checks the space of the results that successors share, and of those in letters. */
   private void checkCopies() {
@@ -107,7 +106,11 @@ final class ColdReplica implements Rows {
 
   private long countResultBytes(Table table) {
     return disk.rows.subMap(table.key(), table.key().end()).values().stream()
-        .mapToLong(row -> IntStream.range(0, row.length()).filter(i -> row.at(i) == Handler.RESULT_PADDING).count())
+        .mapToLong(
+            row ->
+                IntStream.range(0, row.length())
+                    .filter(i -> row.at(i) == Handler.RESULT_PADDING)
+                    .count())
         .map(count -> count < LEAST_PADDING ? 0 : count)
         .sum();
   }

@@ -156,8 +156,6 @@ final class Handler {
     }
   }
 
-  
-
   /** Interrupts a run whose result is no longer wanted. */
   void stop() {
     if (!isOver) {

@@ -99,7 +99,8 @@ final class LogChecks implements Changes {
 
   private void log(Method change, Object[] fields) {
     if (change.getReturnType() == Verdict.class && !change.getName().equals("apply")) {
-      world.log(() -> "  %s %s %.300s".formatted(verdict, change.getName(), Arrays.toString(fields)));
+      world.log(
+          () -> "  %s %s %.300s".formatted(verdict, change.getName(), Arrays.toString(fields)));
     }
   }
 
@@ -207,7 +208,7 @@ final class LogChecks implements Changes {
             assertEquals(tasks.takeReport(task, Outcome.FAILURE).asUtf8(), error);
           }
           task.retryAt = notBefore;
- task.retriedAt = model.time;
+          task.retriedAt = model.time;
           endRun(task);
         });
   }
@@ -375,7 +376,8 @@ final class LogChecks implements Changes {
   @Override
   public Verdict groupCancelled(String name, long order) {
     assertTrue(
-        verdict == Verdict.STALE || ledger.openTasks().noneMatch(it -> it.isIn(name) && it.isInCancelledGroup),
+        verdict == Verdict.STALE
+            || ledger.openTasks().noneMatch(it -> it.isIn(name) && it.isInCancelledGroup),
         () -> "a task outlives the cancel of group " + name);
     return verdict;
   }
@@ -392,7 +394,6 @@ final class LogChecks implements Changes {
     assertTrue(ledger.isAtLevel2());
     return yieldPermit(id);
   }
-
 
   @Override
   public Verdict grant(String ticket) {

@@ -66,7 +66,7 @@ final class Model {
     task.losses = 0;
     task.retryAt = 0;
     task.isAbandoned = false;
- task.isInCancelledGroup = false;
+    task.isInCancelledGroup = false;
     open.add(task);
   }
 

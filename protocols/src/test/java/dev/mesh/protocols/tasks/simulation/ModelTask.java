@@ -140,8 +140,8 @@ final class ModelTask {
   /** The end of the pause before a retry, by the steady clock. */
   long retryAt;
 
-/** When the ledger recorded that pause, by {@link Model#time}. */
- long retriedAt;
+  /** When the ledger recorded that pause, by {@link Model#time}. */
+  long retriedAt;
 
   /** The entries that the handler waits for. */
   List<String> awaits = List.of();

@@ -31,7 +31,7 @@ record Scenario(
   static final long LONG_RETENTION = 1_000 * HOUR;
 
   private static final long AMPLE_BYTES = 64 << 20;
- private static final int AMPLE_LINES = 1_000;
+  private static final int AMPLE_LINES = 1_000;
 
   static Scenario draw(SeededRandom draws) {
     Set<Feature> features = EnumSet.noneOf(Feature.class);
@@ -91,9 +91,11 @@ record Scenario(
         features, ledgers, slots, LedgerBounds.DEFAULT, settings, faultMillis, NEVER);
   }
 
-  boolean hasFewLines() { return bounds.lines() < AMPLE_LINES; }
+  boolean hasFewLines() {
+    return bounds.lines() < AMPLE_LINES;
+  }
 
- boolean has(Feature feature) {
+  boolean has(Feature feature) {
     return features.contains(feature);
   }
 

@@ -103,9 +103,11 @@ final class SimulatedLedger {
     return committedAt;
   }
 
-  boolean isAtLevel2() { return highestLevel >= 2; }
+  boolean isAtLevel2() {
+    return highestLevel >= 2;
+  }
 
- boolean isIdle() {
+  boolean isIdle() {
     return desk != null && desk.isIdle() && !observer.hasWorkLeft();
   }
 
@@ -222,7 +224,7 @@ final class SimulatedLedger {
   private void flush() {
     propose();
     desk.takeFaults().forEach(fault -> fail("a rule of the desk has thrown", fault));
- Desk.Output output = desk.takeOutput();
+    Desk.Output output = desk.takeOutput();
     output.answers().forEach(this::answer);
     output.reads().forEach(read -> answer(read.caller(), List.of(read.answer().get())));
     output.orders().forEach((to, orders) -> world.wire.send(leader.id, to, this, orders));

@@ -170,7 +170,9 @@ final class SimulatedPeer {
     if (!leaders.get(ledger.id.number()).isOutdated(term)) {
       learnLeader(ledger, leader, term);
       worker.receive(ledger.id.number(), orders, this::withdraw, world.now()).forEach(this::stop);
-      worker.takeStored().forEach(it -> Optional.ofNullable(runs.get(it.run())).ifPresent(Handler::stored));
+      worker
+          .takeStored()
+          .forEach(it -> Optional.ofNullable(runs.get(it.run())).ifPresent(Handler::stored));
       flush();
     }
   }

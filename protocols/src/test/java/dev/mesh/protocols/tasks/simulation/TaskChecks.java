@@ -91,7 +91,9 @@ final class TaskChecks {
     long capacity = world.scenario.settings().maxOpenBytes() / world.ledgers.size();
     boolean isChild = task.id.contains(":");
     long used =
-        ledger.openTasks().filter(it -> it.kind.equals(task.kind))
+        ledger
+            .openTasks()
+            .filter(it -> it.kind.equals(task.kind))
             .filter(it -> it.endings.isEmpty() && it.cleansUpAfter == null)
             .filter(it -> isChild || !it.id.contains(":"))
             .mapToLong(it -> TASK_BYTES + it.id.length() + it.content.length())
@@ -120,7 +122,9 @@ final class TaskChecks {
     if (!model.assignedIds.contains(task.id)) {
       Stamp now = ledger.checks.stamp;
       // The late failure of a lost worker may overtake the next award.
- assertTrue(task.retryAt <= now.steady() || task.retriedAt > decidedAfter, () -> task + " starts during its back-off");
+      assertTrue(
+          task.retryAt <= now.steady() || task.retriedAt > decidedAfter,
+          () -> task + " starts during its back-off");
       assertTrue(
           task.spec.notBefore() <= now.wall() || world.scenario.has(Feature.CLOCK_JUMPS),
           () -> task + " starts too early");

@@ -21,7 +21,7 @@ class TaskSimulationTest {
     Seeds.run(USUAL_SEEDS, seed -> run(seed, coverage));
 
     if (Long.getLong("mesh.sim.seed") == null && Long.getLong("mesh.sim.seeds") == null) {
-      assertEquals(new TreeSet<>(NEVER_WRITTEN) , coverage.missing(), "what no seed has drawn");
+      assertEquals(new TreeSet<>(NEVER_WRITTEN), coverage.missing(), "what no seed has drawn");
     }
   }
 

@@ -70,7 +70,10 @@ final class WorkflowChecks {
           task.isOpen() == found.isOpen() && task.isHeld == found.isHeld(),
           () -> task + " is stored as " + found);
       open += found.isOpen() ? 1 : 0;
-      if (world.scenario.level2At() == 0 && task.isOpen() && task.endings.isEmpty() && task.cleansUpAfter == null) {
+      if (world.scenario.level2At() == 0
+          && task.isOpen()
+          && task.endings.isEmpty()
+          && task.cleansUpAfter == null) {
         checkCopies(task, found);
       }
     }
@@ -81,7 +84,8 @@ final class WorkflowChecks {
   private void checkCopies(ModelTask task, TaskRecord found) {
     int most = Math.max(SharedValue.MIN_BYTES, world.scenario.bounds().copiedBytes());
     for (String other : task.spec.after().tasks()) {
-      int bytes = found.steps().find(StepNames.AFTER + other).map(it -> it.result().length()).orElse(0);
+      int bytes =
+          found.steps().find(StepNames.AFTER + other).map(it -> it.result().length()).orElse(0);
       assertTrue(bytes <= most, () -> task + " has a copy of the result of " + other);
     }
   }
@@ -175,7 +179,9 @@ final class WorkflowChecks {
     task.awaits = wait.entries();
     if (wait.step().equals("room:")) {
       world.coverage.add(Coverage.Situation.CHILD_WITHOUT_ROOM);
-      assertTrue(world.scenario.has(Feature.SMALL_DISK) || world.scenario.hasFewLines(), () -> task + " waits for room");
+      assertTrue(
+          world.scenario.has(Feature.SMALL_DISK) || world.scenario.hasFewLines(),
+          () -> task + " waits for room");
       List<StepCommand> reported = task.award.report.commands();
       TaskChecks.checkStored(task, reported.stream().filter(WorkflowChecks::isStep).toList());
     } else {
