@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,9 @@ final class Programs {
   private final Map<String, Session> sessions = new TreeMap<>();
   private int opened;
 
+  /** The programs claim nothing until this time, so that permits stay unused. */
+  private long absentUntil;
+
   Programs(World world) {
     this.world = world;
   }
@@ -62,8 +66,11 @@ final class Programs {
   /** Makes a claim at each ledger that has tasks for programs, unless one is waiting there. */
   void tick() {
     sessions.values().removeIf(it -> !it.isClaiming && it.runs == 0);
+    if (world.hasFaults() && world.chance(Feature.PROGRAMS, 4)) {
+      absentUntil = world.now() + 7_000;
+    }
     for (ModelTask task : world.model.open) {
-      if (task.kind.equals(Plan.OUTSIDE) && !task.isHeld) {
+      if (task.kind.equals(Plan.OUTSIDE) && !task.isHeld && world.now() >= absentUntil) {
         SimulatedLedger ledger = world.ledgerOf(task.id);
         if (sessions.values().stream().noneMatch(it -> it.isClaiming && it.ledger == ledger)) {
           claim(ledger, task.id);

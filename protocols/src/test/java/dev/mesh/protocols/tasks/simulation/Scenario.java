@@ -55,7 +55,7 @@ record Scenario(
   private static LedgerBounds lowBounds(SeededRandom draws) {
     return new LedgerBounds(
         /* historyEntries= */ draws.pick(List.of(8, 25, 50, 100)),
-        /* historyBytes= */ draws.pick(List.of(3_000, 8_000, 20_000)),
+        /* historyBytes= */ draws.pick(List.of(1_500, 4_000, 8_000, 20_000)),
         /* previews= */ 3 + draws.below(6),
         /* previewBytes= */ draws.pick(List.of(8, 40, 200)),
         /* pageBytes= */ draws.pick(List.of(200, 1_000, 4_000)),

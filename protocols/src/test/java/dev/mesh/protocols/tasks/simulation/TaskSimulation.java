@@ -72,7 +72,7 @@ public final class TaskSimulation {
     await(
         "submissions have no answer", () -> world.callers.unanswered().noneMatch(this::isPending));
     workload.releaseOrphans();
-    await("the mesh does not rest", () -> cancelLoopsAndRest());
+    await("the mesh does not rest", this::cancelLoopsAndRest);
     TaskChecks.checkRate(world);
     WorkflowChecks.checkCleanups(world.model);
     forgetAll();

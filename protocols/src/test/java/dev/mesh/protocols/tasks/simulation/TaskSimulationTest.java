@@ -26,7 +26,7 @@ class TaskSimulationTest {
   }
 
   /** Runs a seed, and returns a hash of all entries and verdicts. */
-  static long run(long seed, Coverage coverage) {
+  private static long run(long seed, Coverage coverage) {
     SeededRandom draws = new SeededRandom(seed);
     return new TaskSimulation(Scenario.draw(draws), draws, coverage).run().hashCode();
   }
