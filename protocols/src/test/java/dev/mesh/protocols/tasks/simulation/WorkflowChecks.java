@@ -102,7 +102,9 @@ final class WorkflowChecks {
     assertFalse(stopped.hasCleanup && !tasks.mayForget(), () -> stopped + " has two clean-ups");
     ModelTask cleanup = tasks.accept(found.id(), found.content());
     cleanup.cleansUpAfter = stopped;
-    if (!stopped.hasCleanup && stopped.hasBegunWithSteps()) {
+    // The late report of a first step may come before the cancel, or lead to an empty history.
+    if (!stopped.hasCleanup
+        && (stopped.hasBegunWithSteps() || found.steps().has(StepNames.BEGUN))) {
       cleanup.generation.stored.putAll(stopped.generation.stored);
       cleanup.generation.bytes = stopped.generation.bytes;
       cleanup.state = stopped.state;
