@@ -97,6 +97,13 @@ final class Plans {
     return plan;
   }
 
+  Plan failingOnce(int root, long runMillis) {
+    Plan plan = plain(add(root, 0), Plan.WORK, Optional.empty(), "");
+    plan.flaw = Plan.Flaw.FAILS_PERMANENTLY_ONCE;
+    plan.runMillis = runMillis;
+    return plan;
+  }
+
   Plan notification(Plan parent) {
     return plain(add(parent.root, parent.depth + 2), Plan.NOTIFY, Optional.empty(), "");
   }

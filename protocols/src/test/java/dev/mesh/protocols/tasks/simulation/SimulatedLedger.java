@@ -48,6 +48,7 @@ final class SimulatedLedger {
   long slowUntil;
   long fullUntil;
   long mailHeldUntil;
+  long mailLostUntil;
 
   private final World world;
   private final AnswerChecks answerChecks;
@@ -244,6 +245,9 @@ final class SimulatedLedger {
   }
 
   private void deliver(SimulatedLedger other, Letter.Batch letters) {
+    if (world.now() < mailLostUntil) {
+      return;
+    }
     Call call = new Call.Deliver(world.callers.nextNumber(), letters);
     deliveries.add(call.number());
     SimulatedPeer sender = leader;

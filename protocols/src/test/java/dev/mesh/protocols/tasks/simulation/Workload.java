@@ -74,8 +74,10 @@ final class Workload {
     if (world.scenario.has(Feature.FAN_OUTS)) {
       world.events.after(draws.between(0, world.scenario.faultMillis() / 2), this::fanOut);
     }
-    int actions = 4 * possible.size();
-    for (int i = 0; i < actions; i += 2) {
+    if (world.scenario.has(Feature.HELD_MAIL) && world.chance(Feature.PREDECESSORS, 70)) {
+      failTwoPredecessors();
+    }
+    for (int i = 0; i < 2 * possible.size(); i++) {
       world.events.after(draws.between(0, world.scenario.faultMillis() - 1), this::act);
     }
   }
@@ -140,6 +142,25 @@ final class Workload {
     if (draws.chance(50)) {
       world.events.after(draws.between(100, 800), () -> cancel(id));
     }
+  }
+
+  /**
+   * Lets two predecessors fail, and retries the first, while their ledger's letters are lost. The
+   * successors then learn all of that at once.
+   */
+  private void failTwoPredecessors() {
+    String first = submitRoot(world.plans.failingOnce(roots.size(), 300));
+    String second = first + ":second";
+    submit(second, world.plans.failingOnce(0, 400));
+    world.events.after(
+        100,
+        () -> {
+          IntStream.range(0, 2)
+              .forEach(
+                  i -> submitRoot(world.plans.successor(roots.size(), List.of(first, second))));
+          world.ledgerOf(first).mailLostUntil = 1_500;
+        });
+    world.events.after(600, () -> retry(first));
   }
 
   /** Draws the id of a task of the wanted sort; now and then that of any task, or of none. */
