@@ -55,9 +55,18 @@ final class OpenedSample implements AutoCloseable {
     return mesh.client(peer);
   }
 
-  void writeTrustList(String... moreLines) throws IOException {
-    mesh.writeTrustList(
-        words -> Programs.mesh(0, words.toArray()), fact(Sample.ABSENT_KEY), List.of(moreLines));
+  void writeTrustList() throws IOException {
+    mesh.writeTrustList(OpenedSample::run, fact(Sample.ABSENT_KEY), List.of());
+  }
+
+  /** Writes the list of a restored mesh, in which the absent replica needs a new key, too. */
+  void writeTrustListToRestore(String pbftBackup) throws IOException {
+    String absentKey = SampleMesh.publicKey(OpenedSample::run, dataFolder(SampleMesh.PEERS));
+    mesh.writeTrustList(OpenedSample::run, absentKey, List.of("restore: " + pbftBackup));
+  }
+
+  private static String run(List<String> words) {
+    return Programs.mesh(0, words.toArray());
   }
 
   MeshNode start(int peer, String moreSettings) {

@@ -15,6 +15,7 @@ import dev.mesh.multijvm.samples.writer.Request;
 import dev.mesh.multijvm.samples.writer.Sample;
 import dev.mesh.multijvm.samples.writer.Sample.Probe;
 import dev.mesh.multijvm.samples.writer.SampleClient;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.testkit.TestPeer;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,6 +59,12 @@ final class SampleChecks {
     }
   }
 
+  /** Waits until the mesh has risen by itself to the highest feature level of this build. */
+  void reachesTheHighestLevel() {
+    int highest = FeatureGate.THIS_BUILD.maxLevel();
+    client.await(get("/v1/upgrade"), it -> it.body().path("level").asInt() == highest);
+  }
+
   /** Finds the writes that no peer had applied when the peers were killed. */
   void findsTheLateWrites() {
     assertEquals("late-value", text(get("/v1/memory/late/key")));
@@ -73,6 +80,9 @@ final class SampleChecks {
   void continuesTheWork() {
     for (String round : Sample.ROUNDS) {
       finishesTheWorkflow(round);
+      if (opened.sample().facts().containsKey(Sample.HAS_WORKFLOWS)) {
+        new WorkflowChecks(opened, client, round).finishesAll();
+      }
       finishesTheOpenTasks(round);
       runsTheSchedule(round);
       passesTheLockOn(round);

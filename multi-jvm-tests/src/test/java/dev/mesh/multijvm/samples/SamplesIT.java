@@ -58,6 +58,7 @@ class SamplesIT {
       opened.startAll();
 
       SampleChecks checks = new SampleChecks(opened, 1);
+      checks.reachesTheHighestLevel();
       checks.findsTheRecordedAnswers();
       checks.findsTheLateWrites();
       for (String round : Sample.ROUNDS) {
@@ -81,12 +82,12 @@ class SamplesIT {
           Programs.mesh(
               0, "restore", backups, "--name=p0", "--data", opened.dataFolder(0), "--json");
       assertEquals(before, hashes(backups));
-      opened.writeTrustList(
-          "restore: " + new ObjectMapper().readTree(printed).path("pbft").asText());
+      opened.writeTrustListToRestore(new ObjectMapper().readTree(printed).path("pbft").asText());
       assertThatTheTokensHold(opened);
       opened.startAll();
 
       SampleChecks checks = new SampleChecks(opened, 1);
+      checks.reachesTheHighestLevel();
       checks.findsTheRecordedAnswers();
       assertEquals(opened.fact("notebook"), opened.client(2).call(get("/notebook/raft")).asText());
       checks.continuesTheWork();

@@ -45,6 +45,10 @@ final class Contents {
     storeEndedTasks();
     storeOpenTasks();
     storeWorkflow(wakesAt);
+    if (Workflows.hasHandlers()) {
+      facts.put(Sample.HAS_WORKFLOWS, "yes");
+      new Workflows(client, recorder, facts, round, wakesAt).store();
+    }
     storeSchedules();
     storeDecisions();
     storeTokens();
@@ -140,7 +144,8 @@ final class Contents {
             "/v1/schedules/@-yearly",
             "{'when':'0 3 1 1 *','zone':'Europe/Berlin','missed':'none','overlap':'skip',"
                 + "'task':{'kind':'echo','payload':'happy new year','retries':2}}"));
-    record(get("/v1/schedules/@-tick"), get("/v1/schedules/@-yearly"));
+    recorder.add(named(get("/v1/schedules/@-tick")), "runs");
+    recorder.add(named(get("/v1/schedules/@-yearly")), "runs");
   }
 
   private void storeDecisions() {
@@ -236,7 +241,6 @@ final class Contents {
   }
 
   private Request named(Request request) {
-    return new Request(
-        request.method(), request.path().replace("@", round), request.body().replace("@", round));
+    return request.inRound(round);
   }
 }

@@ -28,6 +28,11 @@ public record Request(String method, String path, String body) {
             .formatted(tool, arguments));
   }
 
+  /** Returns this request with the name of a round in place of each {@code @}. */
+  public Request inRound(String round) {
+    return new Request(method, path.replace("@", round), body.replace("@", round));
+  }
+
   boolean isForApplication() {
     return path.startsWith("/notebook/") || path.startsWith("/diary/");
   }

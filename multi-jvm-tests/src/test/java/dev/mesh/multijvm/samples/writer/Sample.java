@@ -24,6 +24,9 @@ public record Sample(long wakesAtMillis, List<Probe> probes, Map<String, String>
   /** The fact with the public key of the fourth pBFT replica, which never runs. */
   public static final String ABSENT_KEY = "absent-key";
 
+  /** The fact that exists if the sample has the {@link Workflows}: from 9199b788 on. */
+  public static final String HAS_WORKFLOWS = "has-workflows";
+
   private static final String FILE = "sample.json";
 
   /**

@@ -64,7 +64,8 @@ public final class SampleMesh {
     Files.write(trustList(), lines);
   }
 
-  static String publicKey(Function<List<String>, String> mesh, Path dataFolder) {
+  /** Returns the pBFT key of a data folder. Makes the key if the folder has none. */
+  public static String publicKey(Function<List<String>, String> mesh, Path dataFolder) {
     String line =
         mesh.apply(List.of("keys", "trust", "name", "client", "--data=" + dataFolder)).strip();
     return line.substring(line.lastIndexOf(' ') + 1);
