@@ -35,7 +35,8 @@ final class LedgerRestore {
     for (Entry entry : unapplied) {
       machine.whenWritable().toCompletableFuture().join();
       if (entry.type() == EntryType.COMMANDS) {
-        machine.apply(entry.index(), CommandBatch.split(entry.payload()));
+        int level = CommandBatch.levelOf(entry.payload());
+        machine.apply(entry.index(), level, CommandBatch.split(entry.payload()));
       } else {
         machine.advance(entry.index());
       }
