@@ -2,10 +2,14 @@ package dev.mesh.testkit;
 
 import static org.awaitility.Awaitility.await;
 
+import java.io.File;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 
 /**
@@ -57,9 +61,20 @@ public final class PeerProcess implements TestPeer, AutoCloseable {
   /**
    * Starts the peer with another build, given as its {@code mesh-runtime} jar beside the folder
    * {@code lib}.
+   *
+   * @param application classes whose jars or folders the peer needs, too
    */
-  public void startBuild(Path jar) {
-    start(jar.toString(), List.of());
+  public void startBuild(Path jar, Class<?>... application) {
+    start(
+        Stream.concat(Stream.of(jar), Stream.of(application).map(PeerProcess::locationOf))
+            .map(Path::toString)
+            .collect(Collectors.joining(File.pathSeparator)),
+        List.of());
+  }
+
+  /** Returns the jar or the folder from which a class was loaded. */
+  public static Path locationOf(Class<?> type) {
+    return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 
   private void start(String classPath, List<String> options) {

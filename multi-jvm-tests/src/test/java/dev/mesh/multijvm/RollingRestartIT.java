@@ -6,18 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.Main;
 import dev.mesh.multijvm.chaos.MemoryHttp;
 import dev.mesh.multijvm.history.Answer;
 import dev.mesh.multijvm.history.Call;
 import dev.mesh.multijvm.support.TaskChecks;
 import dev.mesh.multijvm.support.TestMesh;
 import dev.mesh.multijvm.support.TestTasks;
+import dev.mesh.multijvm.upgrade.Builds;
 import dev.mesh.testkit.PeerProcess;
 import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -45,8 +44,7 @@ import org.slf4j.LoggerFactory;
 class RollingRestartIT {
   private static final Logger LOG = LoggerFactory.getLogger(RollingRestartIT.class);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(15);
-  private static final Optional<Path> PREVIOUS =
-      Optional.ofNullable(System.getProperty("mesh.previous.jar")).map(Path::of);
+  private static final Optional<Path> PREVIOUS = Builds.NAMED;
   private static final int TASKS_AT_ONCE = 5;
 
   /** The pause between two calls of a client. */
@@ -113,17 +111,8 @@ class RollingRestartIT {
     mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
   }
 
-  /**
-   * Starts a peer with this build. After a previous build, uses this build's jar, because Pekko
-   * refuses a peer with the libraries of the tests in a cluster without them.
-   */
   private static void startCurrentBuild(PeerProcess peer) {
-    PREVIOUS.ifPresentOrElse(jar -> peer.startBuild(currentJar()), peer::start);
-  }
-
-  private static Path currentJar() {
-    return Path.of(
-        URI.create(Main.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+    PREVIOUS.ifPresentOrElse(jar -> peer.startBuild(Builds.current()), peer::start);
   }
 
   private void restart(PeerProcess peer) {

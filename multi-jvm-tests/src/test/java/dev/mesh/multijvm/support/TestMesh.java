@@ -76,6 +76,12 @@ public final class TestMesh implements AutoCloseable {
     return onHosts(test, folder, Collections.nCopies(count, Host.LOCAL), expect);
   }
 
+  /** Prepares peers that form the mesh together, with further settings in HOCON. */
+  public static TestMesh withSettings(String test, Path folder, int count, String settings) {
+    List<Host> hosts = Collections.nCopies(count, Host.LOCAL);
+    return prepare(test, folder, hosts, i -> List.of("--expect=" + count), i -> settings);
+  }
+
   /** Prepares a peer on each of these hosts, and does not start them. */
   public static TestMesh onHosts(String test, Path folder, List<Host> hosts, int expect) {
     return prepare(test, folder, hosts, i -> List.of("--expect=" + expect), i -> "");

@@ -1,0 +1,159 @@
+package dev.mesh.multijvm.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
+import dev.mesh.Mesh;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.testkit.MeshApplication;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+
+/**
+ * The application at the peers of both builds, so it uses only the API of the release. Its steps
+ * write to a journal that all peers share: {@link #RAN} when a step runs, and {@link #PASSED} when
+ * its handler goes on from it.
+ */
+final class Handlers implements MeshApplication {
+  /** The setting with the path of the journal. */
+  static final String JOURNAL = "upgrade.journal";
+
+  static final String RAN = "ran ";
+  static final String PASSED = "passed ";
+
+  static final int IMPORTED_ROWS = 1_200;
+  static final int EXTRACTS = 100;
+  static final int MERGES = 200;
+  static final int PAGES = 40;
+
+  private interface Workflow {
+    String run(TaskContext task) throws Exception;
+  }
+
+  private final Set<String> failedOnce = ConcurrentHashMap.newKeySet();
+  private Path journal;
+
+  @Override
+  public void start(Mesh mesh) {
+    journal = Path.of(mesh.system().settings().config().getString(JOURNAL));
+    handle(mesh, "work", task -> step(task, "first") + " " + step(task, "second"));
+    handle(mesh, "gate", this::gate);
+    handle(mesh, "family", this::family);
+    handle(mesh, "loop", this::loop);
+    handle(mesh, "successor", task -> "after " + text(task.resultOf(text(task.payload())).get()));
+    handle(mesh, "declined", Handlers::decline);
+    handle(mesh, "import", this::importRows);
+    handle(mesh, "report", this::report);
+    handle(mesh, "book", this::book);
+    handle(mesh, "page", task -> "read");
+  }
+
+  private static void handle(Mesh mesh, String kind, Workflow workflow) {
+    mesh.tasks()
+        .handle(kind, task -> CompletableFuture.completedStage(workflow.run(task).getBytes(UTF_8)));
+  }
+
+  private String gate(TaskContext task) throws Exception {
+    step(task, "reserve");
+    try {
+      return text(task.signal("go"));
+    } catch (Cancelled e) {
+      return step(task, "release");
+    }
+  }
+
+  private String family(TaskContext task) throws Exception {
+    step(task, "plan");
+    Pending<byte[]> worker = task.start("worker", Task.of("work").limit("children", 2));
+    Pending<byte[]> gate = task.start("gate", Task.of("gate"));
+    connect(task);
+    return String.join(" ", text(worker.get()), text(gate.get()), step(task, "last"));
+  }
+
+  /** Starts a child in each life, and adds each signal to the payload of the next life. */
+  private String loop(TaskContext task) throws Exception {
+    String taken = text(task.payload());
+    step(task, "life-" + taken.length());
+    task.start("child-" + taken.length(), Task.of("gate"));
+    task.publish(taken);
+    return task.continueAsNew((taken + text(task.signal("next"))).getBytes(UTF_8));
+  }
+
+  private static String decline(TaskContext task) {
+    throw new PermanentFailure("the card of " + task.id() + " was declined");
+  }
+
+  /** Has a retried step in a history so long that the release cuts its previews at the end. */
+  private String importRows(TaskContext task) throws Exception {
+    connect(task);
+    for (int row = 0; row < IMPORTED_ROWS; row++) {
+      step(task, "row-" + row);
+    }
+    return step(task, "imported");
+  }
+
+  /** Starts children with so many predecessors that the release makes too large a log entry. */
+  private String report(TaskContext task) throws Exception {
+    task.all(children(task, "extract-", EXTRACTS, Task.of("echo")));
+    List<String> extracts =
+        IntStream.range(0, EXTRACTS).mapToObj(n -> task.id() + ":extract-" + n).toList();
+    step(task, "extracted");
+    return task.all(children(task, "merge-", MERGES, Task.of("echo").after(extracts))).size()
+        + " merged";
+  }
+
+  /** Starts children with 4 MB of payloads. */
+  private String book(TaskContext task) throws Exception {
+    step(task, "opened");
+    Task page = Task.of("page").payload(new byte[100_000]);
+    return task.all(children(task, "page-", PAGES, page)).size() + " read";
+  }
+
+  private static List<Pending<byte[]>> children(
+      TaskContext task, String prefix, int count, Task child) {
+    return IntStream.range(0, count).mapToObj(n -> task.start(prefix + n, child)).toList();
+  }
+
+  /** Runs a step that fails the first time at each peer. */
+  private void connect(TaskContext task) throws Exception {
+    Step<Boolean> flaky =
+        Step.of(
+            "connect",
+            Boolean.class,
+            () -> {
+              if (failedOnce.add(task.id())) {
+                throw new IOException("connection reset");
+              }
+              return true;
+            });
+    task.start(flaky.retries(20)).get();
+  }
+
+  /** Runs a step whose result is its name. */
+  private String step(TaskContext task, String name) throws Exception {
+    String step = task.id() + " " + name;
+    task.step(name, () -> note(RAN + step));
+    note(PASSED + step);
+    return name;
+  }
+
+  private void note(String line) throws IOException {
+    Files.writeString(journal, line + "\n", CREATE, APPEND);
+  }
+
+  private static String text(byte[] bytes) {
+    return new String(bytes, UTF_8);
+  }
+}

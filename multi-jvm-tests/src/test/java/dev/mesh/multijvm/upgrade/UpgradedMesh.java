@@ -1,0 +1,206 @@
+package dev.mesh.multijvm.upgrade;
+
+import static dev.mesh.multijvm.samples.writer.Request.get;
+import static dev.mesh.multijvm.samples.writer.Request.post;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigRenderOptions;
+import dev.mesh.multijvm.samples.writer.Request;
+import dev.mesh.multijvm.samples.writer.SampleClient;
+import dev.mesh.multijvm.samples.writer.SampleClient.Answer;
+import dev.mesh.multijvm.support.TestMesh;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Directory;
+import dev.mesh.testkit.ApplicationStarter;
+import dev.mesh.testkit.PeerProcess;
+import dev.mesh.testkit.TestPeer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Peers with the {@link Handlers}, each of which runs the release or this build, and their client.
+ * One thread starts and stops the peers; any thread may call them.
+ */
+final class UpgradedMesh implements AutoCloseable {
+  private final Path folder;
+  private final Path journal;
+  private final TestMesh mesh;
+
+  /** The peer that the client calls. */
+  private volatile PeerProcess target;
+
+  /** Prepares the peers, and does not start them. */
+  UpgradedMesh(String test, Path folder, int count, String settings) {
+    this.folder = folder;
+    this.journal = folder.resolve("journal");
+    String application =
+        ConfigFactory.parseMap(ApplicationStarter.settings(List.of(Handlers.class)))
+            .root()
+            .render(ConfigRenderOptions.concise().setJson(false));
+    this.mesh =
+        TestMesh.withSettings(
+            test,
+            folder,
+            count,
+            "%s\n%s = \"%s\"\n%s\n".formatted(application, Handlers.JOURNAL, journal, settings));
+    this.target = mesh.peer(0);
+  }
+
+  // ---- peers
+
+  /** Starts all peers with a build, and waits until they take writes. */
+  void startAll(Path build) {
+    mesh.peers().forEach(peer -> start(peer, build));
+    mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
+  }
+
+  private static void start(PeerProcess peer, Path build) {
+    peer.startBuild(build, ApplicationStarter.class, Handlers.class);
+  }
+
+  /** Restarts one peer with a build, as the manual says. The client turns to the next peer. */
+  void restart(int index, Path build) {
+    PeerProcess peer = mesh.peer(index);
+    target = mesh.peer((index + 1) % mesh.peers().size());
+    until(get("/v1/status"), status -> status.path("safeToStopOne").asBoolean());
+    assertEquals(0, peer.stop(), peer.jvm()::logTail);
+    start(peer, build);
+    peer.awaitHealth("ok");
+  }
+
+  /** Kills all peers that still run. */
+  void killAll() {
+    mesh.close();
+  }
+
+  List<PeerProcess> peers() {
+    return mesh.peers();
+  }
+
+  List<Path> dataFolders() {
+    return mesh.peers().stream().map(peer -> folder.resolve(peer.name())).toList();
+  }
+
+  /** Returns the Raft groups of the ledgers. */
+  List<GroupId> ledgers() {
+    return call(get("/v1/consensus"))
+        .valueStream()
+        .filter(group -> group.path("name").asText().startsWith(Directory.LEDGER))
+        .map(group -> new GroupId(group.path("group").asInt()))
+        .toList();
+  }
+
+  /** Hands each ledger to a peer. The mesh may move the leadership again some seconds later. */
+  void leadLedgersAt(int index) {
+    String id = mesh.peer(index).client().id();
+    for (GroupId ledger : ledgers()) {
+      Request transfer =
+          post("/v1/consensus/" + ledger.value() + "/transfer", "{'to':'" + id + "'}");
+      await(id + " leads " + ledger)
+          .pollDelay(Duration.ZERO)
+          .atMost(TestPeer.TIMEOUT)
+          .until(
+              () -> {
+                send(transfer);
+                return target.client().leader(ledger).filter(id::equals).isPresent();
+              });
+    }
+  }
+
+  // ---- calls
+
+  /** Sends a request once. */
+  Answer send(Request request) {
+    return new SampleClient(target.address().base().getPort(), 0).send(request).join();
+  }
+
+  /** Repeats a request until a peer answers it, with whatever status below 500. */
+  Answer repeat(Request request) {
+    return answerTo(request, it -> it.status() != 0 && it.status() < 500);
+  }
+
+  /** Repeats a request until a peer answers it, and checks that it has succeeded. */
+  JsonNode call(Request request) {
+    Answer answer = repeat(request);
+    assertEquals(2, answer.status() / 100, () -> request + " was answered with " + answer);
+    return answer.body();
+  }
+
+  /** Repeats a request until it succeeds with the wanted body. */
+  JsonNode until(Request request, Predicate<JsonNode> isWanted) {
+    return answerTo(request, it -> it.status() == 200 && isWanted.test(it.body())).body();
+  }
+
+  private Answer answerTo(Request request, Predicate<Answer> isWanted) {
+    return await(request.toString())
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .atMost(TestPeer.TIMEOUT)
+        .until(() -> send(request), isWanted);
+  }
+
+  /** Submits a task. In its further fields, each {@code '} stands for {@code "}. */
+  void submit(String id, String kind, String fields) {
+    call(post("/v1/tasks", "{'id':'%s','kind':'%s'%s}".formatted(id, kind, fields)));
+  }
+
+  JsonNode awaitTask(String id, String status) {
+    return until(get("/v1/tasks/" + id), task -> task.path("status").asText().equals(status));
+  }
+
+  /** Waits until the reason why a task waits has a text. */
+  void awaitWaiting(String id, String reason) {
+    until(get("/v1/tasks/" + id), task -> task.path("why").asText().contains(reason));
+  }
+
+  /** Waits until a task has completed, once and with this result. */
+  void assertResult(String id, String expected) {
+    JsonNode task = awaitTask(id, "completed");
+    assertEquals(expected, task.path("result").asText(), id);
+    List<String> history = task.path("history").findValuesAsText("status");
+    assertEquals(1, history.stream().filter("completed"::equals).count(), task::toString);
+  }
+
+  void awaitLevel(int level) {
+    until(get("/v1/upgrade"), upgrade -> upgrade.path("level").asInt() == level);
+  }
+
+  // ---- the journal
+
+  /** Waits until a handler has gone on from a step. */
+  void awaitPassed(String id, String step) {
+    await(id + " has passed " + step)
+        .atMost(TestPeer.TIMEOUT.multipliedBy(2))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> Files.readAllLines(journal).contains(Handlers.PASSED + id + " " + step));
+  }
+
+  /** Checks that no step has run after a handler had gone on from it. A clean-up shares them. */
+  void assertThatNoFinishedStepRanAgain() throws IOException {
+    Set<String> passed = new HashSet<>();
+    for (String entry : Files.readAllLines(journal)) {
+      String step = entry.substring(entry.indexOf(' ') + 1).replace(":cleanup ", " ");
+      if (entry.startsWith(Handlers.PASSED)) {
+        passed.add(step);
+      } else {
+        assertFalse(passed.contains(step), "this finished step has run again: " + step);
+      }
+    }
+    assertFalse(passed.isEmpty());
+  }
+
+  @Override
+  public void close() {
+    killAll();
+  }
+}
