@@ -1,8 +1,6 @@
 package dev.mesh.multijvm.upgrade;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.nio.file.StandardOpenOption.APPEND;
-import static java.nio.file.StandardOpenOption.CREATE;
 
 import dev.mesh.Mesh;
 import dev.mesh.task.PermanentFailure;
@@ -13,7 +11,6 @@ import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.testkit.MeshApplication;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -23,15 +20,11 @@ import java.util.stream.IntStream;
 
 /**
  * The application at the peers of both builds, so it uses only the API of the release. Its steps
- * write to a journal that all peers share: {@link #RAN} when a step runs, and {@link #PASSED} when
- * its handler goes on from it.
+ * note their runs in the {@link Journal}.
  */
 final class Handlers implements MeshApplication {
   /** The setting with the path of the journal. */
   static final String JOURNAL = "upgrade.journal";
-
-  static final String RAN = "ran ";
-  static final String PASSED = "passed ";
 
   static final int IMPORTED_ROWS = 1_200;
   static final int EXTRACTS = 100;
@@ -43,11 +36,11 @@ final class Handlers implements MeshApplication {
   }
 
   private final Set<String> failedOnce = ConcurrentHashMap.newKeySet();
-  private Path journal;
+  private Journal journal;
 
   @Override
   public void start(Mesh mesh) {
-    journal = Path.of(mesh.system().settings().config().getString(JOURNAL));
+    journal = new Journal(Path.of(mesh.system().settings().config().getString(JOURNAL)));
     handle(mesh, "work", task -> step(task, "first") + " " + step(task, "second"));
     handle(mesh, "gate", this::gate);
     handle(mesh, "family", this::family);
@@ -143,14 +136,8 @@ final class Handlers implements MeshApplication {
 
   /** Runs a step whose result is its name. */
   private String step(TaskContext task, String name) throws Exception {
-    String step = task.id() + " " + name;
-    task.step(name, () -> note(RAN + step));
-    note(PASSED + step);
+    task.step(name, () -> journal.noteRun(task.id(), name));
     return name;
-  }
-
-  private void note(String line) throws IOException {
-    Files.writeString(journal, line + "\n", CREATE, APPEND);
   }
 
   private static String text(byte[] bytes) {

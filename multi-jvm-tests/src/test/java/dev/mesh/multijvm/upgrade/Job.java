@@ -18,17 +18,22 @@ record Job(UpgradedMesh mesh, String name) {
   private static final List<String> LIMITED = List.of("limited-1", "limited-2", "limited-3");
   private static final String WORKED = "first second";
 
+  /** So large that a task has a second row for it, and that successors share it from level 2 on. */
+  private static final String LARGE = "large".repeat(500);
+
+  private static final String LARGE_PAYLOAD = ",'payload':'" + LARGE + "'";
+
   void begin() {
-    submit("plain", "echo", ",'payload':'hello'");
+    submit("plain", "echo", LARGE_PAYLOAD);
     LIMITED.forEach(task -> submit(task, "work", ",'limit':{'key':'shared','max':1}"));
     submit("rated", "work", ",'limit':{'key':'rate','max':5,'per':'200ms'}");
-    submit("family", "family", "");
-    submit("successor", "successor", ",'payload':'@-family','after':['@-family','@-plain']");
+    submit("family", "family", LARGE_PAYLOAD);
+    submit("successor", "successor", ",'payload':'@-plain','after':['@-plain','@-family']");
     submit("abandoned", "family", "");
     submit("orphan", "echo", ",'after':['@-abandoned']");
     submit("declined", "declined", "");
     submit("lenient", "work", ",'afterAny':['@-declined','@-abandoned']");
-    submit("member-1", "gate", ",'group':'@'");
+    submit("member-1", "gate", ",'group':'@'" + LARGE_PAYLOAD);
     submit("member-2", "work", ",'group':'@','after':['@-family']");
     submit("loop", "loop", "");
     queue("a");
@@ -54,21 +59,20 @@ record Job(UpgradedMesh mesh, String name) {
 
   /** Checks that each task of a finished job has come to its end. */
   void check() {
-    mesh.assertResult(id("plain"), "hello");
+    mesh.assertResult(id("plain"), LARGE);
     LIMITED.forEach(task -> mesh.assertResult(id(task), WORKED));
     mesh.assertResult(id("rated"), WORKED);
     mesh.assertResult(id("family"), WORKED + " approved last");
-    mesh.assertResult(id("successor"), "after " + WORKED + " approved last");
+    mesh.assertResult(id("successor"), "after " + LARGE);
     mesh.awaitTask(id("declined"), "failed");
     mesh.awaitTask(id("orphan"), "failed");
     mesh.assertResult(id("lenient"), WORKED);
-    for (String task : List.of("member-1", "abandoned:gate", "loop:child-0", "loop:child-3")) {
-      mesh.awaitTask(id(task), "cancelled");
+    for (int life = 0; life <= 3; life++) {
+      mesh.awaitTask(id("loop:child-" + life), "cancelled");
     }
     for (String task : List.of("member-1", "abandoned:gate", "loop:child-2")) {
       mesh.assertResult(id(task) + ":cleanup", "release");
     }
-    mesh.awaitTask(id("loop:child-1"), "cancelled");
   }
 
   private void submit(String task, String kind, String fields) {

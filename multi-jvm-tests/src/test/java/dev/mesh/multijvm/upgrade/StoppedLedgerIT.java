@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.upgrade;
 
+import static dev.mesh.multijvm.samples.writer.Request.get;
 import static dev.mesh.multijvm.samples.writer.Request.post;
 import static org.awaitility.Awaitility.await;
 
@@ -35,11 +36,11 @@ class StoppedLedgerIT {
     try (UpgradedMesh mesh = startRelease("unapplied-" + peers, peers, FEW_GROUPS)) {
       Job bystander = begin(mesh);
       mesh.submit("import", "import", "");
-      mesh.awaitPassed("import", "imported");
-      awaitStopped(mesh);
+      mesh.awaitRun("import", "imported");
+      awaitDamaged(mesh);
       mesh.killAll();
-      mesh.startAll(Builds.release());
-      awaitStopped(mesh);
+      mesh.launchAll(Builds.release());
+      awaitDamaged(mesh);
 
       upgrade(mesh);
       mesh.assertResult("import", "imported");
@@ -53,7 +54,7 @@ class StoppedLedgerIT {
     try (UpgradedMesh mesh = startRelease("large-" + peers, peers, FEW_GROUPS)) {
       Job bystander = begin(mesh);
       mesh.submit(REPORT, "report", "");
-      mesh.awaitPassed(REPORT, "extracted");
+      mesh.awaitRun(REPORT, "extracted");
       awaitStopped(mesh);
 
       upgrade(mesh);
@@ -94,6 +95,11 @@ class StoppedLedgerIT {
     Job job = new Job(mesh, "bystander");
     job.begin();
     return job;
+  }
+
+  /** Waits until the release calls the copies of the ledger damaged. */
+  private static void awaitDamaged(UpgradedMesh mesh) {
+    mesh.until(get("/v1/status"), status -> status.path("problems").toString().contains("damaged"));
   }
 
   /** Waits until the mesh no longer accepts a task. */

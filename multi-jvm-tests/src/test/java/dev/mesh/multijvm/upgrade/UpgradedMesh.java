@@ -4,7 +4,6 @@ import static dev.mesh.multijvm.samples.writer.Request.get;
 import static dev.mesh.multijvm.samples.writer.Request.post;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
@@ -19,12 +18,9 @@ import dev.mesh.testkit.ApplicationStarter;
 import dev.mesh.testkit.PeerProcess;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -33,7 +29,7 @@ import java.util.function.Predicate;
  */
 final class UpgradedMesh implements AutoCloseable {
   private final Path folder;
-  private final Path journal;
+  private final Journal journal;
   private final TestMesh mesh;
 
   /** The peer that the client calls. */
@@ -42,7 +38,7 @@ final class UpgradedMesh implements AutoCloseable {
   /** Prepares the peers, and does not start them. */
   UpgradedMesh(String test, Path folder, int count, String settings) {
     this.folder = folder;
-    this.journal = folder.resolve("journal");
+    this.journal = new Journal(folder.resolve("journal"));
     String application =
         ConfigFactory.parseMap(ApplicationStarter.settings(List.of(Handlers.class)))
             .root()
@@ -52,7 +48,8 @@ final class UpgradedMesh implements AutoCloseable {
             test,
             folder,
             count,
-            "%s\n%s = \"%s\"\n%s\n".formatted(application, Handlers.JOURNAL, journal, settings));
+            "%s\n%s = \"%s\"\n%s\n"
+                .formatted(application, Handlers.JOURNAL, journal.file(), settings));
     this.target = mesh.peer(0);
   }
 
@@ -60,8 +57,13 @@ final class UpgradedMesh implements AutoCloseable {
 
   /** Starts all peers with a build, and waits until they take writes. */
   void startAll(Path build) {
-    mesh.peers().forEach(peer -> start(peer, build));
+    launchAll(build);
     mesh.peers().forEach(peer -> peer.awaitHealth("ok"));
+  }
+
+  /** Starts all peers with a build, and does not wait for them. */
+  void launchAll(Path build) {
+    mesh.peers().forEach(peer -> start(peer, build));
   }
 
   private static void start(PeerProcess peer, Path build) {
@@ -81,10 +83,6 @@ final class UpgradedMesh implements AutoCloseable {
   /** Kills all peers that still run. */
   void killAll() {
     mesh.close();
-  }
-
-  List<PeerProcess> peers() {
-    return mesh.peers();
   }
 
   List<Path> dataFolders() {
@@ -158,9 +156,11 @@ final class UpgradedMesh implements AutoCloseable {
     return until(get("/v1/tasks/" + id), task -> task.path("status").asText().equals(status));
   }
 
-  /** Waits until the reason why a task waits has a text. */
+  /** Waits until the reason why a task waits has a text, and notes the task's steps. */
   void awaitWaiting(String id, String reason) {
-    until(get("/v1/tasks/" + id), task -> task.path("why").asText().contains(reason));
+    until(get("/v1/tasks/" + id), task -> task.path("why").asText().contains(reason))
+        .path("steps")
+        .forEach(step -> journal.noteShown(id, step.path("name").asText()));
   }
 
   /** Waits until a task has completed, once and with this result. */
@@ -177,26 +177,14 @@ final class UpgradedMesh implements AutoCloseable {
 
   // ---- the journal
 
-  /** Waits until a handler has gone on from a step. */
-  void awaitPassed(String id, String step) {
-    await(id + " has passed " + step)
+  void awaitRun(String id, String step) {
+    await(id + " has run " + step)
         .atMost(TestPeer.TIMEOUT.multipliedBy(2))
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .until(() -> Files.readAllLines(journal).contains(Handlers.PASSED + id + " " + step));
+        .until(() -> journal.hasRun(id, step));
   }
 
-  /** Checks that no step has run after a handler had gone on from it. A clean-up shares them. */
   void assertThatNoFinishedStepRanAgain() throws IOException {
-    Set<String> passed = new HashSet<>();
-    for (String entry : Files.readAllLines(journal)) {
-      String step = entry.substring(entry.indexOf(' ') + 1).replace(":cleanup ", " ");
-      if (entry.startsWith(Handlers.PASSED)) {
-        passed.add(step);
-      } else {
-        assertFalse(passed.contains(step), "this finished step has run again: " + step);
-      }
-    }
-    assertFalse(passed.isEmpty());
+    assertEquals(List.of(), journal.repeatedSteps(), "finished steps have run again");
   }
 
   @Override
