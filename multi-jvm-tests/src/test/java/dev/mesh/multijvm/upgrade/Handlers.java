@@ -100,8 +100,8 @@ final class Handlers implements MeshApplication {
   /** Starts children with so many predecessors that the release makes too large a log entry. */
   private String report(TaskContext task) throws Exception {
     task.all(children(task, "extract-", EXTRACTS, Task.of("echo")));
-    List<String> extracts =
-        IntStream.range(0, EXTRACTS).mapToObj(n -> task.id() + ":extract-" + n).toList();
+    String[] extracts =
+        IntStream.range(0, EXTRACTS).mapToObj(n -> task.id() + ":extract-" + n).toArray(String[]::new);
     step(task, "extracted");
     return task.all(children(task, "merge-", MERGES, Task.of("echo").after(extracts))).size()
         + " merged";
