@@ -248,11 +248,12 @@ final class Awards {
     if (ran && task.tries().losses() + 1 >= MAX_LOSSES) {
       String error =
           "%s workers were lost while they ran the task; the latest: %s".formatted(MAX_LOSSES, why);
-      desk.end(
-          state.heldTask(task.id()).orElseThrow(),
-          token,
-          new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()),
-          verdict -> {});
+      desk.endings()
+          .end(
+              state.heldTask(task.id()).orElseThrow(),
+              token,
+              new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()),
+              verdict -> {});
     } else {
       takeBack(task, ran, why);
     }

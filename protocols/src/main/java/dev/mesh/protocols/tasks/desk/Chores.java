@@ -56,6 +56,8 @@ final class Chores {
   /** The work of the chores that are not committed yet. */
   private long uncommitted;
 
+  private boolean isBounding;
+
   Chores(Desk desk, LedgerState state, Awards awards, Queues queues) {
     this.desk = desk;
     this.state = state;
@@ -77,6 +79,18 @@ final class Chores {
     }
     if (timers.lines() > 0) {
       timers.serve(any -> true, this::onTimer);
+    }
+  }
+
+  /** Tells the replicas how much space results may take, along with other changes. */
+  void boundResults(long space) {
+    long bound = Math.max(space, state.bounds().historyBytes());
+    boolean hasMoved = Math.abs(bound - state.resultsBound()) > bound / 16;
+    if (hasMoved && state.worksInLots() && !isBounding && !desk.drafts().isEmpty()) {
+      isBounding = true;
+      Draft draft = desk.draft();
+      draft.entry.boundResults(bound);
+      draft.then(verdict -> isBounding = false);
     }
   }
 
@@ -172,7 +186,7 @@ final class Chores {
     }
     String id = timer.position().id();
     AfterCommit then = take(timers, id, LedgerBounds.TOUCH_BYTES + timer.position().bytes());
-    desk.faults()
+    desk.endings()
         .guard(id, 0, () -> onTimer(timer.line(), state.findBrief(id).orElseThrow(), then), then);
     return true;
   }
@@ -186,7 +200,7 @@ final class Chores {
       String error =
           "it did not run because task '%s', which it waits for, did not complete; retry that task first"
               .formatted(task.waits().failed().get());
-      desk.end(task, 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
+      desk.endings().end(task, 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
     } else if (task.permit().isHeld()) {
       yieldPermit(task, then);
     } else {
@@ -259,13 +273,14 @@ final class Chores {
 
   /** Ends a task without a result, and stops its handler. */
   void stop(TaskRow task, Status how, AfterCommit then) {
-    desk.end(
-        task,
-        0,
-        new End(how, Bytes.EMPTY, 0, desk.wall()),
-        verdict -> {
-          awards.revoke(task.record());
-          then.run(verdict);
-        });
+    desk.endings()
+        .end(
+            task,
+            0,
+            new End(how, Bytes.EMPTY, 0, desk.wall()),
+            verdict -> {
+              awards.revoke(task.record());
+              then.run(verdict);
+            });
   }
 }

@@ -13,12 +13,10 @@ import dev.mesh.protocols.tasks.LedgerCalls;
 import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.WorkerReport;
-import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Line;
@@ -26,10 +24,8 @@ import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,7 +56,7 @@ import java.util.function.Supplier;
  *   <li>what happens to a dead peer's tasks: {@link Awards};
  *   <li>deadlines, and tasks behind a failed one: {@link Chores};
  *   <li>how long ended tasks are kept: {@link Forgetting};
- *   <li>the size and the work of an entry: {@link Drafts}; a rule that throws: {@link Faults};
+ *   <li>the size and the work of an entry: {@link Drafts}; a rule that throws: {@link Endings};
  *   <li>which awards and results are accepted: {@link LedgerState}.
  * </ul>
  */
@@ -136,11 +132,10 @@ public final class Desk {
   private final Post post;
   private final WorkerAccounts workers = new WorkerAccounts();
   private final Drafts drafts;
-  private final Faults faults = new Faults(this);
+  private final Endings endings;
   private HashPlacement ring;
   private WorkerLiveness latestPresent = WorkerLiveness.NONE;
   private long checkAt;
-  private boolean isBounding;
 
   /**
    * Creates the desk of a replica that has become the leader. The desk follows the state until
@@ -160,6 +155,7 @@ public final class Desk {
     this.ledger = ledger;
     this.ring = ring;
     drafts = new Drafts(state);
+    endings = new Endings(this, state);
     clock = new LedgerClock(state.stamp(), now);
     queues = new Queues(state, clock);
     long maxHeldBytes = settings.maxHeldBytes() / ledger.count();
@@ -279,8 +275,8 @@ public final class Desk {
     return drafts;
   }
 
-  Faults faults() {
-    return faults;
+  Endings endings() {
+    return endings;
   }
 
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
@@ -293,22 +289,8 @@ public final class Desk {
     if (drafts.isEmpty() && (state.hasWorkLeft() || clock.hasJumpedSince(state.stamp()))) {
       drafts.next();
     }
-    boundResults();
+    chores.boundResults(shares.withReserve());
     return drafts.take(clock.stamp(), ledger);
-  }
-
-  /** Tells the replicas how much space results may take, along with other changes. */
-  private void boundResults() {
-    long bound = Math.max(shares.withReserve(), state.bounds().historyBytes());
-    if (state.worksInLots()
-        && !isBounding
-        && !drafts.isEmpty()
-        && Math.abs(bound - state.resultsBound()) > bound / 16) {
-      isBounding = true;
-      Draft draft = draft();
-      draft.entry.boundResults(bound);
-      draft.then(verdict -> isBounding = false);
-    }
   }
 
   /** Puts back the entry that was taken last, because the log has no room for it now. */
@@ -335,7 +317,7 @@ public final class Desk {
    * @param verdicts the result of {@link LedgerState#apply}
    */
   public void committed(Bytes verdicts) {
-    drafts.committed(verdicts, fault -> faults.report("", fault));
+    drafts.committed(verdicts, fault -> endings.reportFault("", fault));
   }
 
   /** Returns the answers, orders and other work that have accumulated since the last call. */
@@ -346,7 +328,7 @@ public final class Desk {
 
   /** Returns the rules that have thrown since the last call, for the log. */
   public List<TaskFaultException> takeFaults() {
-    return faults.take();
+    return endings.takeFaults();
   }
 
   /**
@@ -366,7 +348,7 @@ public final class Desk {
         receive(caller, call);
       }
     } catch (RuntimeException e) {
-      replies.refuse(caller, call, Reason.INVALID, faults.report("", e));
+      replies.refuse(caller, call, Reason.INVALID, endings.reportFault("", e));
     }
   }
 
@@ -458,46 +440,10 @@ public final class Desk {
     report.returned().forEach(it -> awards.giveBack(it.id(), it.token(), false, it.why()));
   }
 
-  /**
-   * Ends a task.
-   *
-   * @param token the fencing token of the award that led to this end; 0 for other causes, such as a
-   *     deadline
-   * @param then the action to run when the entry is committed, even if the task had already ended
-   *     in another way
-   */
-  void end(TaskRow task, long token, End end, AfterCommit then) {
-    end(task, token, end, false, then);
-  }
-
-  /** Ends a task that may get entries in its history at the same time. */
-  void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
-    TaskRecord task = row.record();
-    boolean hasSteps = hasNewSteps || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
-    Draft draft = drafts.latestWithParent(row, end.output().length());
-    draft.entry.end(task.id(), token, end);
-    draft.then(
-        verdict -> {
-          then.run(verdict);
-          if (verdict == Verdict.DONE) {
-            awards.ended(task);
-            calls.ended(task, end, hasSteps);
-            queue.ended(task);
-          }
-        });
-  }
-
-  /** Lets a task fail without looking at it, because a rule has thrown at that. */
-  void fail(String id, long token, String error, AfterCommit then) {
-    End end = new End(Status.FAILED, Bytes.utf8(error), 0, wall());
-    Draft draft = drafts.latest(state.bounds().lotBytes());
-    draft.entry.end(id, token, end);
-    draft.then(
-        verdict -> {
-          then.run(verdict);
-          if (verdict == Verdict.DONE) {
-            state.findBrief(id).ifPresent(it -> calls.ended(it.record(), end, true));
-          }
-        });
+  /** Tells all that wait for a task, or keep something for it, of its committed end. */
+  void ended(TaskRecord task, End end, boolean hasSteps) {
+    awards.ended(task);
+    calls.ended(task, end, hasSteps);
+    queue.ended(task);
   }
 }

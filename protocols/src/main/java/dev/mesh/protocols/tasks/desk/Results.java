@@ -108,7 +108,7 @@ final class Results {
    * @param then gets {@link Verdict#DONE} if all of the result counts, when that is committed
    */
   void write(Result result, AfterCommit then) {
-    desk.faults()
+    desk.endings()
         .guard(
             result.id(),
             result.token(),
@@ -257,7 +257,7 @@ final class Results {
   private void end(TaskRow task, Result result, Status how, Bytes output, AfterCommit then) {
     boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
     End end = new End(how, output, result.startedAt(), desk.wall(), isPermanent);
-    desk.end(task, result.token(), end, !result.commands().isEmpty(), then);
+    desk.endings().end(task, result.token(), end, !result.commands().isEmpty(), then);
   }
 
   private void suspend(TaskRow task, Result result, Wait wait, AfterCommit then) {

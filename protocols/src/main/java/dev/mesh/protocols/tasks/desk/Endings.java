@@ -1,0 +1,110 @@
+package dev.mesh.protocols.tasks.desk;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.MeshException;
+import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
+import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.TaskFaultException;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Writes the ends of tasks. That includes a task at which a rule of the leader has thrown: it fails
+ * with that reason and can be retried, so the defect stops no other task.
+ */
+final class Endings {
+  /** The most faults that wait for the host; further ones repeat these. */
+  private static final int MAX_KEPT = 16;
+
+  private final Desk desk;
+  private final LedgerState state;
+  private List<TaskFaultException> unreported = new ArrayList<>();
+
+  Endings(Desk desk, LedgerState state) {
+    this.desk = desk;
+    this.state = state;
+  }
+
+  /**
+   * Ends a task.
+   *
+   * @param token the fencing token of the award that led to this end; 0 for other causes, such as a
+   *     deadline
+   * @param then the action to run when the entry is committed, even if the task had already ended
+   *     in another way
+   */
+  void end(TaskRow task, long token, End end, AfterCommit then) {
+    end(task, token, end, false, then);
+  }
+
+  /** Ends a task that may get entries in its history at the same time. */
+  void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
+    TaskRecord task = row.record();
+    boolean hasSteps = hasNewSteps || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
+    Draft draft = desk.drafts().latestWithParent(row, end.output().length());
+    draft.entry.end(task.id(), token, end);
+    draft.then(
+        verdict -> {
+          then.run(verdict);
+          if (verdict == Verdict.DONE) {
+            desk.ended(task, end, hasSteps);
+          }
+        });
+  }
+
+  // ---- faults
+
+  /** Records a fault, and returns what users are told of it. An error of the store is no fault. */
+  String reportFault(String task, RuntimeException cause) {
+    if (cause instanceof MeshException) {
+      throw cause;
+    }
+    TaskFaultException fault = new TaskFaultException(task, cause);
+    if (unreported.size() < MAX_KEPT) {
+      unreported.add(fault);
+    }
+    String what = fault.getMessage();
+    return "the mesh's own program is at fault, and its data is sound: %s; report this with the log of the ledger's leader"
+        .formatted(what.substring(0, Math.min(what.length(), 1_000)));
+  }
+
+  /**
+   * Runs a rule that moves a task on, and lets the task fail if the rule throws.
+   *
+   * @param token see {@link #end}
+   * @param otherwise runs when that failure is committed
+   */
+  void guard(String task, long token, Runnable rule, AfterCommit otherwise) {
+    try {
+      rule.run();
+    } catch (RuntimeException e) {
+      fail(task, token, reportFault(task, e), otherwise);
+    }
+  }
+
+  /** Lets a task fail without looking at it, because a rule has thrown at that. */
+  private void fail(String id, long token, String error, AfterCommit then) {
+    End end = new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall());
+    Draft draft = desk.drafts().latest(state.bounds().lotBytes());
+    draft.entry.end(id, token, end);
+    draft.then(
+        verdict -> {
+          then.run(verdict);
+          if (verdict == Verdict.DONE) {
+            state.findBrief(id).ifPresent(it -> desk.ended(it.record(), end, true));
+          }
+        });
+  }
+
+  List<TaskFaultException> takeFaults() {
+    List<TaskFaultException> taken = unreported;
+    unreported = new ArrayList<>();
+    return taken;
+  }
+}
