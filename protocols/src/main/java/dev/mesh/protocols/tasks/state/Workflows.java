@@ -320,8 +320,14 @@ final class Workflows {
         // With the results of predecessors in its history, a handler reports before its first step.
         .filter(it -> it.content().readSpec().after().isEmpty())
         .filter(it -> !it.steps().has(StepNames.CLEANUP) && !it.steps().has(StepNames.CANCEL))
+        .filter(it -> !entry.worksInLots() || !mayBeCleanup(it))
         .filter(any -> !state.isKnown(id + CLEANUP_SUFFIX))
         .ifPresent(it -> cleanUp(it.withData(it.content().payload(), Steps.NONE)));
+  }
+
+  /** The previews of a long clean-up no longer have its entry {@link StepNames#CANCEL}. */
+  private static boolean mayBeCleanup(TaskRecord ended) {
+    return ended.steps().has(StepNames.OMITTED) && ended.id().contains(CLEANUP_SUFFIX);
   }
 
   private static boolean hasToken(TaskRecord task, long token) {

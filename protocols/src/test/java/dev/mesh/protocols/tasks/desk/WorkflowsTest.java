@@ -4,6 +4,7 @@ import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
 import static dev.mesh.protocols.tasks.desk.DeskFixture.B;
 import static dev.mesh.protocols.tasks.desk.DeskFixture.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,6 +26,7 @@ import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the ledger does for workflows: children, timers, queued signals, cancels, fresh starts. */
@@ -430,5 +432,22 @@ class WorkflowsTest {
 
     assertEquals(
         List.of("start:run:1", "ended:run:1", "sent:add:1", "signal:add"), names(desk.award(A)));
+  }
+
+  @Test
+  void aCancelledCleanupWithManyStepsGetsNoCleanup() {
+    await(start("p"), "signal:add", CHARGE);
+    cancel("p");
+    AwardedTask cleanup = desk.award(A);
+    desk.store(
+        cleanup,
+        IntStream.range(0, 2_100)
+            .<StepCommand>mapToObj(i -> new StepCommand.Store("undo" + i, Bytes.EMPTY))
+            .toList());
+    cancel("p:cleanup");
+
+    desk.store(cleanup, List.of(StepCommand.Store.BEGUN));
+
+    assertFalse(desk.state.isKnown("p:cleanup:cleanup"));
   }
 }

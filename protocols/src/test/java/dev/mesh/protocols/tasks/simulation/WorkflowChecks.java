@@ -96,7 +96,9 @@ final class WorkflowChecks {
     Plan plan = world.plans.of(found.content().payload());
     ModelTask stopped =
         model.withId(name.group(1)).stream()
-            .filter(it -> it.isStopped() && it.plan == plan && it.cleansUpAfter == null)
+            .filter(it -> it.isStopped() && it.plan == plan)
+            // Level 1 does not recognize a clean-up with omitted previews.
+            .filter(it -> it.cleansUpAfter == null || !ledger.isAtLevel2())
             .reduce((earlier, later) -> later)
             .orElseGet(() -> fail(found.id() + " cleans up after no stopped task"));
     assertFalse(stopped.hasCleanup && !tasks.mayForget(), () -> stopped + " has two clean-ups");
@@ -104,6 +106,7 @@ final class WorkflowChecks {
     cleanup.cleansUpAfter = stopped;
     // The late report of a first step may come before the cancel, or lead to an empty history.
     if (!stopped.hasCleanup
+        && stopped.cleansUpAfter == null
         && (stopped.hasBegunWithSteps() || found.steps().has(StepNames.BEGUN))) {
       cleanup.generation.stored.putAll(stopped.generation.stored);
       cleanup.generation.bytes = stopped.generation.bytes;
