@@ -112,6 +112,10 @@ final class Watchers {
     String id = letter.task();
     Optional<Bytes> result = completed ? resultOf(id) : Optional.empty();
     Letter.Ended ended = new Letter.Ended(id, letter.dependent(), completed, result);
+    if (completed && entry.worksInLots()) {
+      // The task may still watch an earlier task with this id, which has failed and was dropped.
+      told(id, letter.dependent(), Status.COMPLETED);
+    }
     if (!entry.worksInLots() || result.isEmpty()) {
       state.mail.send(entry.ledger.homeOf(letter.dependent()), ended);
     } else if (!tellNow(ended)) {
