@@ -101,7 +101,9 @@ final class Handlers implements MeshApplication {
   private String report(TaskContext task) throws Exception {
     task.all(children(task, "extract-", EXTRACTS, Task.of("echo")));
     String[] extracts =
-        IntStream.range(0, EXTRACTS).mapToObj(n -> task.id() + ":extract-" + n).toArray(String[]::new);
+        IntStream.range(0, EXTRACTS)
+            .mapToObj(n -> task.id() + ":extract-" + n)
+            .toArray(String[]::new);
     step(task, "extracted");
     return task.all(children(task, "merge-", MERGES, Task.of("echo").after(extracts))).size()
         + " merged";
