@@ -67,7 +67,13 @@ public sealed interface Call {
    *
    * @param untilEnd whether the ledger answers a second time, when the task has ended
    */
-  record Submit(long number, String id, TaskContent content, boolean untilEnd) implements Call {}
+  record Submit(long number, String id, TaskContent content, boolean untilEnd) implements Call {
+    /** Returns the refusal of this task because its id is in use. */
+    public Answer conflict() {
+      String message = "another task already has the id '" + id + "'; choose another id";
+      return new Answer.Refused(number, Answer.Reason.CONFLICT, message);
+    }
+  }
 
   /**
    * Asks for the state of a task. The ledger answers when the task has ended, or after {@code

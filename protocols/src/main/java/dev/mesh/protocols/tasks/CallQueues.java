@@ -1,6 +1,5 @@
 package dev.mesh.protocols.tasks;
 
-import dev.mesh.protocols.tasks.Answer.Reason;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -70,8 +69,7 @@ public final class CallQueues {
     boolean isFinal = ledgers.get(ledger).answered(received, now);
     boolean isCheck = false;
     if (ledgers.size() > 1 && (isFinal || !(answer instanceof Answer.Refused))) {
-      boolean exists = !(answer instanceof Answer.Refused it) || it.reason() == Reason.GONE;
-      isCheck = checks.settle(answer.call(), exists);
+      isCheck = checks.settle(answer);
     }
     if (isFinal && !isCheck) {
       finished.accept(answer);

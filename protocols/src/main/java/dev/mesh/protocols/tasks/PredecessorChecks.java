@@ -19,7 +19,9 @@ import java.util.function.LongSupplier;
  *       application need not wait for one submission before it makes the next.
  *   <li>Otherwise, or if that submission has failed, the predecessor's ledger is asked.
  *   <li>If a predecessor is unknown, the task is refused. There is one exception: a task that
- *       exists already may be submitted again after its predecessor was forgotten.
+ *       exists already may be submitted again after its predecessor was forgotten. Such a
+ *       submission is answered like a question, because its ledger might forget the task, too, and
+ *       then accept it.
  * </ol>
  */
 final class PredecessorChecks {
@@ -45,7 +47,7 @@ final class PredecessorChecks {
 
   private final List<LedgerCalls> ledgers;
   private final LongSupplier numbers;
-  private final Consumer<Answer> refusals;
+  private final Consumer<Answer> finished;
 
   // By call number.
   private final Map<Long, Held> held = new HashMap<>();
@@ -57,10 +59,10 @@ final class PredecessorChecks {
 
   private long heldBytes;
 
-  PredecessorChecks(List<LedgerCalls> ledgers, LongSupplier numbers, Consumer<Answer> refusals) {
+  PredecessorChecks(List<LedgerCalls> ledgers, LongSupplier numbers, Consumer<Answer> finished) {
     this.ledgers = ledgers;
     this.numbers = numbers;
-    this.refusals = refusals;
+    this.finished = finished;
   }
 
   int held() {
@@ -106,17 +108,30 @@ final class PredecessorChecks {
   }
 
   /**
-   * Records the outcome of a call.
+   * Records the answer to a call.
    *
-   * @param exists whether the ledger has the task that the call is about
    * @return whether the call was a question of this class, for which no caller waits
    */
-  boolean settle(long number, boolean exists) {
-    Held asker = questions.remove(number);
-    if (asker != null) {
-      onAnswer(asker, asker.awaited.remove(number), exists);
-      return true;
+  boolean settle(Answer answer) {
+    boolean exists = !(answer instanceof Answer.Refused it) || it.reason() == Reason.GONE;
+    Held asker = questions.remove(answer.call());
+    if (asker == null) {
+      settleSubmission(answer.call(), exists);
+      return false;
     }
+    String id = asker.awaited.remove(answer.call());
+    if (id.equals(asker.call.id())) {
+      answerInPlaceOfLedger(asker, answer, exists);
+    } else if (!exists && asker.unknown.isEmpty()) {
+      asker.unknown = Optional.of(id);
+      ask(asker, asker.call.id());
+    } else {
+      proceed(asker);
+    }
+    return true;
+  }
+
+  private void settleSubmission(long number, boolean exists) {
     Unanswered submission = unanswered.remove(number);
     if (submission != null) {
       submitting.remove(submission.id(), number);
@@ -129,22 +144,28 @@ final class PredecessorChecks {
         }
       }
     }
-    return false;
   }
 
-  private void onAnswer(Held task, String id, boolean exists) {
-    boolean isItself = id.equals(task.call.id());
-    if (isItself && !exists) {
+  /** Ends a submission with an unknown predecessor, by what its ledger has said of its own id. */
+  private void answerInPlaceOfLedger(Held task, Answer ofItself, boolean exists) {
+    Call.Submit call = task.call;
+    giveUp(call.number());
+    if (!exists) {
       String message =
           "task '%1$s' cannot wait for task '%2$s', which was not submitted before it; submit '%2$s' first"
-              .formatted(id, task.unknown.orElseThrow());
-      giveUp(task.call.number());
-      refusals.accept(new Answer.Refused(task.call.number(), Reason.NO_PREDECESSOR, message));
-    } else if (!exists && task.unknown.isEmpty()) {
-      task.unknown = Optional.of(id);
-      ask(task, task.call.id());
+              .formatted(call.id(), task.unknown.orElseThrow());
+      finished.accept(new Answer.Refused(call.number(), Reason.NO_PREDECESSOR, message));
+    } else if (!(ofItself instanceof Answer.Found found)) {
+      finished.accept(
+          new Answer.Refused(call.number(), Reason.GONE, ((Answer.Refused) ofItself).message()));
+    } else if (!found.task().record().content().mayBeRepeatedBy(call.content())) {
+      finished.accept(call.conflict());
+    } else if (call.untilEnd() && found.task().record().isOpen()) {
+      ledgers
+          .get(task.ledger)
+          .add(new Call.Get(call.number(), call.id(), Call.Get.UNTIL_END, false));
     } else {
-      proceed(task);
+      finished.accept(new Answer.Found(call.number(), found.task(), true));
     }
   }
 
@@ -173,7 +194,7 @@ final class PredecessorChecks {
           });
       task.awaited.clear();
     }
-    settle(number, false);
+    settleSubmission(number, false);
   }
 
   private int ledgerOf(String id) {

@@ -7,8 +7,11 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Tries;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,12 +39,16 @@ class CallQueuesTest {
         .orElseThrow();
   }
 
-  private Optional<String> submit(long number, String id, int bytes, String... after) {
+  private static TaskContent content(int bytes, String... after) {
     Predecessors predecessors = new Predecessors(List.of(after), false);
     TaskSpec spec =
         new TaskSpec(
             Bytes.EMPTY, 0, 0, 0, Long.MAX_VALUE, predecessors, Optional.empty(), Optional.empty());
-    TaskContent content = TaskContent.of(spec, Bytes.wrap(new byte[bytes]));
+    return TaskContent.of(spec, Bytes.wrap(new byte[bytes]));
+  }
+
+  private Optional<String> submit(long number, String id, int bytes, String... after) {
+    TaskContent content = content(bytes, after);
     return calls.add(LedgerId.numberOf(id, 2), new Call.Submit(number, id, content, true));
   }
 
@@ -115,11 +122,26 @@ class CallQueuesTest {
   }
 
   @Test
-  void repeatsAKnownTaskWhosePredecessorIsForgotten() {
+  void neverSendsATaskWhosePredecessorIsUnknown() {
     submit(1, B1, 0, A0);
     refuseQuestion(0, A0, Reason.NOT_FOUND);
     refuseQuestion(1, B1, Reason.GONE);
-    assertEquals(List.of(1L), take(1));
+    assertEquals(List.of(new Answer.Refused(1, Reason.GONE, "")), finished);
+    assertTrue(calls.isIdle());
+  }
+
+  @Test
+  void repeatsAKnownTaskWhosePredecessorIsForgotten() {
+    for (int bytes : List.of(0, 1)) {
+      submit(1 + bytes, B1, bytes, A0);
+      refuseQuestion(0, A0, Reason.NOT_FOUND);
+      TaskRecord open =
+          new TaskRecord(
+              B1, content(1, A0), 0, 0, Optional.empty(), Tries.NONE, Steps.NONE, Optional.empty());
+      calls.answered(1, new Answer.Found(take(1).get(0), Answer.TaskView.of(open), true), 0);
+    }
+    assertEquals(Reason.CONFLICT, ((Answer.Refused) finished.get(0)).reason());
+    assertEquals(List.of(new Call.Get(2, B1, Call.Get.UNTIL_END, false)), calls.take(1, 0));
   }
 
   @Test

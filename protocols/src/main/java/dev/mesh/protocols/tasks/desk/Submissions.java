@@ -14,7 +14,6 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.Lookup;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -137,7 +136,7 @@ final class Submissions {
 
   private void submitted(PeerId caller, Call.Submit call, TaskSpec spec, Verdict verdict) {
     if (verdict == Verdict.CONFLICT) {
-      replies.answer(caller, Lookup.conflict(call));
+      replies.answer(caller, call.conflict());
     } else if (verdict == Verdict.NO_PREDECESSOR) {
       replies.refuse(caller, call, Reason.NO_PREDECESSOR, noPredecessor(call.id(), spec.after()));
     } else {

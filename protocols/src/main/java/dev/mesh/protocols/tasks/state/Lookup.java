@@ -58,15 +58,9 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
 
   private static Answer ended(Call call, TaskRecord task) {
     if (call instanceof Call.Submit submit && !task.content().mayBeRepeatedBy(submit.content())) {
-      return conflict(submit);
+      return submit.conflict();
     }
     return found(call, TaskView.of(task));
-  }
-
-  /** Returns the refusal of a task whose id is in use. */
-  public static Answer conflict(Call.Submit call) {
-    String message = "another task already has the id '" + call.id() + "'; choose another id";
-    return new Answer.Refused(call.number(), Reason.CONFLICT, message);
   }
 
   private static Answer gone(Call call, String id) {
