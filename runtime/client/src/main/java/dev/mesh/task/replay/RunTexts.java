@@ -16,11 +16,16 @@ public final class RunTexts {
   }
 
   public static String shortenError(String error) {
-    return error.length() <= MAX_ERROR ? error : error.substring(0, MAX_ERROR) + "...";
+    return error.length() <= MAX_ERROR ? error : start(error, MAX_ERROR) + "...";
   }
 
   public static String shortenProgress(String note) {
-    return note.length() <= MAX_PROGRESS ? note : note.substring(0, MAX_PROGRESS);
+    return note.length() <= MAX_PROGRESS ? note : start(note, MAX_PROGRESS);
+  }
+
+  /** Cuts a text, but not between the two halves of a character such as an emoji. */
+  private static String start(String text, int length) {
+    return text.substring(0, length - (Character.isHighSurrogate(text.charAt(length - 1)) ? 1 : 0));
   }
 
   /** Returns the name of an entry as the handler knows it. */
