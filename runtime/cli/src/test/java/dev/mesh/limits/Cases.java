@@ -1,0 +1,145 @@
+package dev.mesh.limits;
+
+import java.util.List;
+
+/** What holds each row of {@code limits.md} about tasks, handlers and workers. */
+final class Cases {
+  /** A trial or a reason for the row with this first cell. A row may have several. */
+  sealed interface Case {
+    String what();
+  }
+
+  /** Works at and beyond the bound of a row. */
+  interface Trial {
+    void run(TrialPeer peer, Row row) throws Exception;
+  }
+
+  /** A heavy trial takes more than about a second, and runs only with the long tests. */
+  record Tried(String what, boolean isHeavy, Trial trial) implements Case {}
+
+  /** Another test holds the row, for the given reason. */
+  record HeldBy(String what, String test, String reason) implements Case {}
+
+  record Untried(String what, String reason) implements Case {}
+
+  private static final String MACHINE = "the bound depends on the machine";
+  private static final String SLOW = "the real bound is a long time";
+  private static final String NO_PEER = "the bound is met before a ledger is asked";
+
+  private static final String PAYLOAD = "payload, signal";
+  private static final String HISTORY =
+      "the history of a task: steps, children, timers and caught failures";
+  private static final String FIRST = "outcomes in one `first`; retries of a step";
+  private static final String REPORT =
+      "steps and result in one report of a worker; entries in its `waitFor`";
+
+  /** The trials run in this order. Those that push ended tasks out of the ledger are the first. */
+  static final List<Case> ALL =
+      List.of(
+          heavy("ended tasks", StorageTrials::endedTasks),
+          heavy("failed tasks", StorageTrials::failedTasks),
+          heavy(
+              "combinations of kind, capabilities and priority that tasks wait with",
+              StorageTrials::combinations),
+          cheap(PAYLOAD, TaskTrials::payloadAndSignal),
+          cheap(PAYLOAD, TaskTrials::largestTask),
+          cheap("result", TaskTrials::result),
+          new HeldBy(
+              "all tasks that wait or run", "BacklogTest#aFloodLeavesRoomForOtherKinds", MACHINE),
+          new HeldBy(
+              "tasks that workers hold",
+              "BacklogTest#heldTasksTakeOnlyTheirPartOfTheHeap",
+              MACHINE),
+          new HeldBy(
+              "ids of deleted tasks",
+              "DeskTest#forgetsTheOldestIdsEarlyIfVeryManyTasksWereDropped",
+              "millions of small tasks must end before the peer deletes so many"),
+          cheap("`priority`; `retries`", TaskTrials::priorityAndRetries),
+          heavy("`priority`; `retries`", TaskTrials::allRetries),
+          new HeldBy("pause before a retry", "DeskTest#retriesWithPausesUntilNoRetryIsLeft", SLOW),
+          cheap("`timeout` and `backoff` of a task", TaskTrials::timeoutAndBackoff),
+          cheap("`capabilities`", TaskTrials::capabilities),
+          cheap("peers that a task avoids", TaskTrials::avoidedPeers),
+          new Untried("time until the runs of `agree` match", "it takes a day"),
+          cheap("tasks to wait for (`after`)", TaskTrials::predecessors),
+          cheap("`per` of a `limit`", TaskTrials::period),
+          cheap("peers of `agree`", TaskTrials::agreement),
+          heavy("peers lost while they run one task", WorkerTrials::losses),
+          cheap("earlier attempts in a task's `history`", WorkerTrials::earlierAttempts),
+          cheap("successors that a task shows (`awaitedBy`)", TaskTrials::shownSuccessors),
+          cheap("paused kinds", StorageTrials::pausedKinds),
+          cheap("a list of tasks", StorageTrials::lists),
+          new HeldBy(
+              "calls of one peer that no ledger has accepted yet",
+              "CallQueuesTest#refusesACallWhenTooManyWait",
+              NO_PEER),
+          new HeldBy(
+              "calls before the peer is ready",
+              "DeferredTasksTest#boundsTheWaitingCallsAndEndsThemWithTheActorSystem",
+              NO_PEER),
+          heavy("`when` of a schedule", StorageTrials::scheduleTimes),
+          heavy("schedules", StorageTrials::schedules),
+          new HeldBy("a `notify` call", "NotifyKindTest#hangsUpOnAnAnswerThatStalls", SLOW),
+          heavy("a file of `mesh run --send`", CommandTrials::sentFile),
+          new HeldBy(
+              "matching one file name in `mesh run --each`",
+              "GlobTest#givesUpAGlobThatTakesTooLong",
+              NO_PEER),
+          new HeldBy(
+              "tasks of `mesh run` that are submitted and not yet printed",
+              "RunCommandTest#runsMoreTasksThanMayBeOpenAtOnce",
+              NO_PEER),
+          heavy("a line of input for `mesh run`", CommandTrials::inputLine),
+          new HeldBy(
+              "the inputs of one command with `mesh run -n`",
+              "InputsTest#startsAnotherCommandBeforeThePayloadGetsTooLarge",
+              NO_PEER),
+          cheap("handlers that run at a peer", HandlerTrials::slots),
+          new HeldBy(
+              "threads that hang, or wait for a task, without a slot",
+              "DurableStepsTest#hungThreadsLoseTheirSlotsUpToTheBound",
+              "each hung thread keeps its slot for seconds"),
+          cheap(HISTORY, HistoryTrials::stepResult),
+          heavy(HISTORY, HistoryTrials::entries),
+          heavy(HISTORY, HistoryTrials::children),
+          heavy(HISTORY, HistoryTrials::bytes),
+          heavy("results of its children and predecessors", HistoryTrials::resultsOfOthers),
+          heavy("its signals", HistoryTrials::signals),
+          heavy("its signals", HistoryTrials::signalBytes),
+          cheap("its published state", HandlerTrials::state),
+          cheap("steps that a task shows", HistoryTrials::shownSteps),
+          cheap("steps of one run that work at the same time", HandlerTrials::parallelSteps),
+          cheap(FIRST, HandlerTrials::first),
+          heavy(FIRST, HandlerTrials::stepRetries),
+          cheap("progress note; error text", HandlerTrials::texts),
+          cheap("output and stack of a running handler", HandlerTrials::outputAndStack),
+          new HeldBy("time of an `exec` task", "ExecKindTest#theShorterTimeOutCounts", SLOW),
+          cheap("each output stream of an `exec` task", CommandTrials::streams),
+          heavy(
+              "the same with `mesh run -- CMD` or `\"output\":\"whole\"`",
+              CommandTrials::wholeOutput),
+          new HeldBy(
+              "such output that no client has read yet",
+              "ExecOutputTest#givesUpIfNoRoomComes",
+              SLOW),
+          cheap("tasks in one claim (`max`)", WorkerTrials::tasksInAClaim),
+          cheap("`results` in one claim", WorkerTrials::resultsInAClaim),
+          cheap(REPORT, WorkerTrials::report),
+          cheap(REPORT, WorkerTrials::awaitedEntries),
+          heavy(REPORT, WorkerTrials::reportOfChildren),
+          heavy("results of predecessors in a claim", WorkerTrials::predecessorsInAClaim),
+          new Untried(
+              "a step or a result that a Java worker cannot deliver",
+              "it takes a minute without a peer"),
+          cheap("`lease` of a claim", WorkerTrials::lease));
+
+  private Cases() {}
+
+  private static Case cheap(String what, Trial trial) {
+    return new Tried(what, false, trial);
+  }
+
+  private static Case heavy(String what, Trial trial) {
+    return new Tried(what, true, trial);
+  }
+}

@@ -1,0 +1,238 @@
+package dev.mesh.limits;
+
+import static dev.mesh.limits.HandlerTrials.numberIn;
+import static dev.mesh.limits.TrialPeer.claimOf;
+import static dev.mesh.limits.TrialPeer.join;
+import static dev.mesh.limits.TrialPeer.list;
+import static dev.mesh.limits.TrialPeer.name;
+import static dev.mesh.limits.TrialPeer.object;
+import static dev.mesh.limits.TrialPeer.until;
+import static dev.mesh.node.TestNode.assertHas;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Step;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** The trials of the history of a workflow. */
+final class HistoryTrials {
+  private static final int LARGE = 256 * 1024;
+  private static final int SENT_AT_ONCE = 200;
+  private static final String FULL = "the history is full";
+
+  private HistoryTrials() {}
+
+  static void stepResult(TrialPeer peer, Row row) {
+    int max = row.number(2);
+    peer.handle(
+        "step",
+        task -> {
+          byte[] result = task.step(name("step", 0, 100), () -> new byte[numberIn(task)]);
+          task.sleep(Duration.ofMillis(1)); // the next run reads the result
+          return "" + result.length;
+        });
+    assertEquals("" + max, peer.completes(peer.enqueue(Task.of("step", max))));
+    peer.fails(peer.enqueue(Task.of("step", max + 1)), "its result has " + (max + 1));
+  }
+
+  /** Fills histories with entries of each kind. One of them waits through the restart. */
+  static void entries(TrialPeer peer, Row row) {
+    int max = row.number(0);
+    peer.handle(
+        "entries",
+        task -> {
+          int done = entriesOfEachKind(task);
+          steps(task, numberIn(task) - done);
+          try {
+            return new String(task.signal("go"), UTF_8);
+          } catch (Cancelled e) {
+            return "cleaned up";
+          }
+        });
+    String now = peer.enqueue(Task.of("entries", max));
+    String later = peer.enqueue(Task.of("entries", max));
+    String cancelled = peer.enqueue(Task.of("entries", max));
+    peer.fails(peer.enqueue(Task.of("entries", max + 1)), FULL);
+    List.of(now, later, cancelled).forEach(id -> awaitSignalWait(peer, id));
+
+    finish(peer, now);
+    peer.afterRestart(() -> finish(peer, later));
+    join(peer.tasks().cancel(cancelled));
+    peer.ends("cancelled", cancelled);
+    peer.ends("completed", cancelled + ":cleanup");
+  }
+
+  /** Returns the number of entries that it has added. */
+  private static int entriesOfEachKind(TaskContext task) throws Exception {
+    task.run(Task.of("echo", "unnamed"));
+    task.start("named", Task.of("echo", "named")).get();
+    task.sleep(Duration.ofMillis(1));
+    Step<String> failing =
+        Step.of(
+            "failing",
+            String.class,
+            () -> {
+              throw new IllegalStateException("語".repeat(2_000));
+            });
+    try {
+      task.start(failing.retries(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1))).get();
+    } catch (IllegalStateException expected) {
+      task.version("caught");
+    }
+    return 6;
+  }
+
+  private static void steps(TaskContext task, int count) throws Exception {
+    task.all(list(count, i -> task.start(Step.of(name("s", i, 100), Integer.class, () -> i))));
+  }
+
+  private static void awaitSignalWait(TrialPeer peer, String id) {
+    until(
+        () -> {
+          JsonNode task = peer.get("/v1/tasks/%s?wait=200ms".formatted(id));
+          assertNotEquals("failed", task.get("status").asText(), task.path("error").asText());
+          return task.path("why").asText().contains("signal");
+        });
+  }
+
+  private static void finish(TrialPeer peer, String id) {
+    join(peer.tasks().signal(id, "go", "gone".getBytes(UTF_8)));
+    assertEquals("gone", peer.completes(id));
+  }
+
+  static void children(TrialPeer peer, Row row) {
+    int max = row.number(0);
+    peer.handle(
+        "parent",
+        task ->
+            ""
+                + task.all(list(numberIn(task), i -> task.start("c" + i, Task.of("echo", i))))
+                    .size());
+
+    assertEquals("" + max, peer.completes(peer.enqueue(Task.of("parent", max))));
+  }
+
+  static void bytes(TrialPeer peer, Row row) {
+    int max = row.number(1);
+    peer.handle(
+        "bytes",
+        task -> {
+          for (int i = 0, left = numberIn(task); left > 0; i++, left -= LARGE) {
+            int size = Math.min(left, LARGE) - 100;
+            task.step(name("s", i, 100), () -> new byte[size]);
+          }
+          return new String(task.signal("go"), UTF_8);
+        });
+    String now = peer.enqueue(Task.of("bytes", max));
+    String later = peer.enqueue(Task.of("bytes", max));
+    peer.fails(peer.enqueue(Task.of("bytes", max + 100)), FULL);
+    List.of(now, later).forEach(id -> awaitSignalWait(peer, id));
+
+    finish(peer, now);
+    peer.afterRestart(() -> finish(peer, later));
+  }
+
+  static void shownSteps(TrialPeer peer, Row row) {
+    int max = row.number(0);
+    for (int count : List.of(max, max + 1)) {
+      String id = peer.enqueue(Task.of("shown"));
+      List<ObjectNode> steps = list(count, i -> object("name", "s" + i, "value", "語語語語"));
+      peer.report(peer.claim(claimOf("shown")), "result", "result", "", "steps", steps).expect(200);
+      JsonNode shown = peer.ends("completed", id).get("steps");
+
+      assertEquals("s" + (count - 1), shown.get(shown.size() - 1).get("name").asText());
+      if (count == max) {
+        assertEquals(max, shown.size());
+      } else {
+        assertTrue(shown.size() <= max);
+        assertEquals("omitted:", shown.get(0).get("name").asText());
+        assertEquals(count, shown.get(0).get("preview").asInt() + shown.size() - 1);
+      }
+    }
+  }
+
+  /** Half of the results are those of predecessors. Their names take some of the room, too. */
+  static void resultsOfOthers(TrialPeer peer, Row row) {
+    int half = row.number(0) / LARGE / 2;
+    Task large = Task.of("echo").payload(new byte[LARGE - 100]);
+    List<String> before = peer.enqueue(half, i -> large.id("other" + i));
+    peer.handle(
+        "collector",
+        task -> {
+          int bytes = 0;
+          for (String id : before) {
+            bytes += task.resultOf(id).get().length;
+          }
+          for (int i = 0; i < half; i++) {
+            bytes += task.run(large).length;
+          }
+          try {
+            return "one more has " + task.run(large).length;
+          } catch (TasksException e) {
+            return bytes + " " + e.getMessage();
+          }
+        });
+    String result = peer.completes(peer.enqueue(Task.of("collector").after(before)));
+
+    assertHas(2 * half * (LARGE - 100) + " ", result);
+    assertHas("does not fit", result);
+  }
+
+  /** Queues signals with different long names, and takes them all after a fresh start. */
+  static void signals(TrialPeer peer, Row row) {
+    int max = row.number(0);
+    peer.handle(
+        "signals",
+        task -> {
+          if (numberIn(task) == 2) {
+            return "done";
+          }
+          for (int i = 0; i < max * numberIn(task); i++) {
+            task.signal(name("s", i, 100));
+          }
+          return task.continueAsNew(numberIn(task) + 1);
+        });
+    join(peer.tasks().pause("signals"));
+    String id = peer.enqueue(Task.of("signals", 0));
+    List<CompletionStage<?>> sent = new ArrayList<>();
+    for (int i = 0; i < max; i++) {
+      sent.add(peer.tasks().queueSignal(id, name("s", i, 100), name("id", i, 100), new byte[1]));
+      join(sent.get(Math.max(0, i - SENT_AT_ONCE)));
+    }
+    sent.forEach(TrialPeer::join);
+
+    peer.send("POST", "/v1/tasks/%s/signals/more?id=1".formatted(id)).expect(400);
+    peer.afterRestart(
+        () -> {
+          join(peer.tasks().resume("signals"));
+          assertEquals("done", peer.completes(id));
+        });
+  }
+
+  static void signalBytes(TrialPeer peer, Row row) {
+    int count = row.number(1) / LARGE;
+    int size = LARGE - "signal:".length() - 100;
+    peer.handle(
+        "signal-bytes",
+        task -> "" + task.all(list(count, i -> task.nextSignal(name("s", i, 100)))).size());
+    join(peer.tasks().pause("signal-bytes"));
+    String id = peer.enqueue(Task.of("signal-bytes"));
+    for (int i = 0; i < count; i++) {
+      join(peer.tasks().signal(id, name("s", i, 100), new byte[size]));
+    }
+
+    peer.send("POST", "/v1/tasks/%s/signals/x".formatted(id)).expect(400);
+    join(peer.tasks().resume("signal-bytes"));
+    assertEquals("" + count, peer.completes(id));
+  }
+}
