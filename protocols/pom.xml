@@ -39,4 +39,46 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Changes the rules of tasks one line at a time, and counts the changes that a test notices:
+         mvn -pl protocols -Pmutation test-compile -->
+    <profile>
+      <id>mutation</id>
+      <properties>
+        <mesh.mutation.classes>dev.mesh.protocols.tasks.*</mesh.mutation.classes>
+        <mesh.mutation.threshold>75</mesh.mutation.threshold>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.0</version>
+            <dependencies>
+              <dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency>
+            </dependencies>
+            <configuration>
+              <targetClasses>${mesh.mutation.classes}</targetClasses>
+              <!-- Invariants is itself a check. -->
+              <excludedClasses>dev.mesh.protocols.tasks.state.Invariants*</excludedClasses>
+              <targetTests>dev.mesh.protocols.tasks.*</targetTests>
+              <excludedGroups>long</excludedGroups>
+              <mutationThreshold>${mesh.mutation.threshold}</mutationThreshold>
+              <outputFormats>HTML,XML</outputFormats>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <parseSurefireArgLine>false</parseSurefireArgLine>
+              <jvmArgs>-Xmx1g,-XX:+UseSerialGC</jvmArgs>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>test-compile</phase>
+                <goals><goal>mutationCoverage</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

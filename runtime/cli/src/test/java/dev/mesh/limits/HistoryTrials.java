@@ -1,5 +1,6 @@
 package dev.mesh.limits;
 
+import java.util.ArrayList;
 import static dev.mesh.limits.HandlerTrials.numberIn;
 import static dev.mesh.limits.TrialPeer.claimOf;
 import static dev.mesh.limits.TrialPeer.join;
