@@ -1,6 +1,5 @@
 package dev.mesh.limits;
 
-import java.util.ArrayList;
 import static dev.mesh.limits.HandlerTrials.numberIn;
 import static dev.mesh.limits.TrialPeer.claimOf;
 import static dev.mesh.limits.TrialPeer.join;
@@ -22,6 +21,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Step;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
