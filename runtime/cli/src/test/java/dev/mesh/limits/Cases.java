@@ -106,6 +106,9 @@ final class Cases {
           heavy("results of its children and predecessors", HistoryTrials::resultsOfOthers),
           heavy("its signals", HistoryTrials::signals),
           heavy("its signals", HistoryTrials::signalBytes),
+          heavy(
+              "the payload of `continueAsNew`, with one entry for each name of a signal that was taken",
+              HistoryTrials::continuation),
           cheap("its published state", HandlerTrials::state),
           cheap("steps that a task shows", HistoryTrials::shownSteps),
           cheap("steps of one run that work at the same time", HandlerTrials::parallelSteps),

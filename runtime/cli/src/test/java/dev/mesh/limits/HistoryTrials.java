@@ -15,6 +15,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
@@ -24,6 +27,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 /** The trials of the history of a workflow. */
 final class HistoryTrials {
@@ -194,30 +199,58 @@ final class HistoryTrials {
     int max = row.number(0);
     peer.handle(
         "signals",
-        task -> {
-          if (numberIn(task) == 2) {
-            return "done";
-          }
-          for (int i = 0; i < max * numberIn(task); i++) {
-            task.signal(name("s", i, 100));
-          }
-          return task.continueAsNew(numberIn(task) + 1);
-        });
+        task -> numberIn(task) == 0 ? task.<String>continueAsNew(max) : take(task, numberIn(task)));
     join(peer.tasks().pause("signals"));
     String id = peer.enqueue(Task.of("signals", 0));
-    List<CompletionStage<?>> sent = new ArrayList<>();
-    for (int i = 0; i < max; i++) {
-      sent.add(peer.tasks().queueSignal(id, name("s", i, 100), name("id", i, 100), new byte[1]));
-      join(sent.get(Math.max(0, i - SENT_AT_ONCE)));
-    }
-    sent.forEach(TrialPeer::join);
+    queueSignals(peer, id, max);
 
     peer.send("POST", "/v1/tasks/%s/signals/more?id=1".formatted(id)).expect(400);
     peer.afterRestart(
         () -> {
           join(peer.tasks().resume("signals"));
-          assertEquals("done", peer.completes(id));
+          assertEquals("" + max, peer.completes(id));
         });
+  }
+
+  /** Fails a fresh start by one byte, and retries the task with a payload that fits. */
+  static void continuation(TrialPeer peer, Row row) {
+    int count = (row.number(0) - LARGE) / StepNames.signal(name("s", 0, 100), 1).length();
+    List<String> taken = list(count, i -> StepNames.signal(name("s", i, 100), 1));
+    int room = row.number(0) - new Continuation(Bytes.EMPTY, taken).toBytes().length();
+    AtomicInteger payloadBytes = new AtomicInteger(room + 1);
+    peer.handle(
+        "continued",
+        task -> {
+          if (task.payload().length > 0) {
+            return "" + task.payload().length;
+          }
+          take(task, count);
+          return task.continueAsNew(new byte[payloadBytes.getAndDecrement()]);
+        });
+    join(peer.tasks().pause("continued"));
+    String id = peer.enqueue(Task.of("continued"));
+    queueSignals(peer, id, count);
+    join(peer.tasks().resume("continued"));
+
+    assertHas(
+        "has %d bytes".formatted(row.number(0) + 1),
+        join(peer.tasks().await(id, TrialPeer.PATIENCE)).error());
+    join(peer.tasks().retry(id));
+    assertEquals("" + room, peer.completes(id));
+  }
+
+  private static void queueSignals(TrialPeer peer, String id, int count) {
+    List<CompletionStage<?>> sent = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      sent.add(peer.tasks().queueSignal(id, name("s", i, 100), name("id", i, 100), new byte[1]));
+      join(sent.get(Math.max(0, i - SENT_AT_ONCE)));
+    }
+    sent.forEach(TrialPeer::join);
+  }
+
+  /** Takes the signals of {@link #queueSignals}, and returns the number of their bytes. */
+  private static String take(TaskContext task, int count) {
+    return "" + IntStream.range(0, count).map(i -> task.signal(name("s", i, 100)).length).sum();
   }
 
   static void signalBytes(TrialPeer peer, Row row) {

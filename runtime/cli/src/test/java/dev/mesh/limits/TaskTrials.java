@@ -171,7 +171,7 @@ final class TaskTrials {
               plain.id(),
               plain.kind(),
               plain.payload(),
-              new Task.PeerChoice(List.of(), plain.placement(), peers, Optional.empty()),
+              new Task.PeerChoice(List.of(), Task.Placement.AUCTION, peers, Optional.empty()),
               plain.priority(),
               plain.timing(),
               plain.relations(),

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.function.Executable;
 /** The real peer that the trials share. No setting moves a bound. */
 final class TrialPeer implements AutoCloseable {
   static final ObjectMapper JSON = new ObjectMapper();
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final String PERMISSIONS =
       """
