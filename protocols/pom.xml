@@ -68,7 +68,8 @@
               <outputFormats>HTML,XML</outputFormats>
               <parseSurefireConfig>false</parseSurefireConfig>
               <parseSurefireArgLine>false</parseSurefireArgLine>
-              <jvmArgs>-Xmx1g,-XX:+UseSerialGC</jvmArgs>
+              <!-- A surviving mutant runs every seed. -->
+              <jvmArgs>-Xmx1g,-XX:+UseSerialGC,-Dmesh.sim.seeds=10</jvmArgs>
             </configuration>
             <executions>
               <execution>

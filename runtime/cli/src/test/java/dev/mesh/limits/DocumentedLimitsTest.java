@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * limits.md} gives. Work at a bound must end, and be the same after a restart. Work beyond a bound
  * must meet what the manual says. {@link Cases} has the table.
  *
- * <p>{@code -Dmesh.limits.row=TEXT} tries only the rows whose first cell has that text.
+ * <p>{@code -Dmesh.limits.row=REGEX} tries only the rows whose first cell has a match.
  */
 class DocumentedLimitsTest {
   private static final List<String> MODULES = List.of("protocols", "runtime/peer", "runtime/cli");
@@ -85,9 +86,9 @@ class DocumentedLimitsTest {
     TrialPeer peer = new TrialPeer(folder);
     List<DynamicTest> before = new ArrayList<>();
     List<DynamicTest> after = new ArrayList<>(List.of(dynamicTest("restart", peer::restart)));
-    String wanted = System.getProperty("mesh.limits.row", "");
+    Pattern wanted = Pattern.compile(System.getProperty("mesh.limits.row", ""));
     for (Tried it : casesOf(Tried.class).toList()) {
-      if (it.isHeavy() == isHeavy && it.what().contains(wanted)) {
+      if (it.isHeavy() == isHeavy && wanted.matcher(it.what()).find()) {
         List<Executable> checks = new ArrayList<>();
         before.add(dynamicTest(it.what(), () -> run(it, peer, checks)));
         after.add(dynamicTest(it.what() + ", after the restart", () -> check(checks, peer)));

@@ -15,8 +15,10 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -27,6 +29,7 @@ import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -293,5 +296,39 @@ class HeldTasksTest {
     desk.end(A, start(spec().retries(1).backoff(Duration.ofSeconds(2))), Outcome.FAILURE, "no");
 
     assertEquals(Optional.of("it starts at 1970-01-12T13:46:41Z or later"), desk.view("t").why());
+  }
+
+  @Test
+  void aWorkerHasRoomForItsSlotsAndItsQueue() {
+    StandingBid bid =
+        new StandingBid(1, Set.of("work"), Set.of("gpu"), 2, 1, 0.3, Map.of(), Set.of(7));
+    WorkerAccount worker = new WorkerAccount(A, bid);
+    List<String> states = new ArrayList<>();
+    for (int held = 0; held < 4; held++) {
+      assertFalse(
+          worker.update(
+              new WorkerReport(A, Optional.of(bid), held, 0, List.of(), List.of(), List.of()),
+              0.8));
+      states.add(worker.hasFreeSlot() + " " + worker.hasRoom());
+      assertEquals(2.0 / (2 + held), worker.freeCapacity());
+    }
+
+    assertEquals(List.of("true true", "true true", "false true", "false false"), states);
+    assertEquals(List.of(0.8, 0.3), List.of(worker.reputation(), worker.resources()));
+    assertEquals(Set.of("gpu"), worker.capabilities());
+    assertTrue(worker.hosts(7) && !worker.hosts(8));
+  }
+
+  @Test
+  void theReportOfAPeersEarlierProcessCountsForNothing() {
+    AwardedTask old = start(spec());
+    WorkerId restarted = new WorkerId(A.peer(), 2);
+    desk.offer(restarted, 0);
+
+    desk.offer(A, 5);
+    desk.complete(A, old);
+
+    assertEquals(Map.of(), desk.orders);
+    assertEquals(Phase.QUEUED, desk.view("t").phase());
   }
 }

@@ -17,6 +17,8 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -279,6 +281,7 @@ class LotsTest {
   void theChildrenOfOneReportFillEntriesByTheirWork() {
     desk.offer(A, 1);
     AwardedTask run = desk.start("t");
+    desk.offer(A, 0);
     List<StepCommand> children =
         IntStream.range(0, 10).mapToObj(i -> DeskFixture.child("c" + i, spec(), 0)).toList();
 
@@ -294,5 +297,49 @@ class LotsTest {
     List.of("q:1", "p:1").forEach(it -> tight.submit(it, spec().build(), payload));
 
     assertEquals(List.of("p:1"), Stream.of("q:1", "p:1").filter(tight.state::isKnown).toList());
+  }
+
+  @Test
+  void aKindWithoutRoomTakesOnlyTheSignalThatItsTaskWaitsFor() {
+    DeskFixture tight = new DeskFixture(DeskFixture.settings(10_000));
+    tight.offer(A, 1);
+    tight.end(A, tight.start("t"), Outcome.SUSPENDED, Wait.forSignal("go").toBytes());
+    Bytes value = Bytes.wrap(new byte[6_000]);
+
+    for (String name : List.of("a", "b")) {
+      tight.receive(new Call.Signal(tight.nextCall(), "t", name, Optional.empty(), value));
+    }
+    tight.call(new Call.Signal(tight.nextCall(), "t", "go", Optional.empty(), value));
+
+    assertEquals(Reason.FULL, ((Answer.Refused) tight.answers.get(0)).reason());
+    Steps steps = tight.view("t").record().steps();
+    assertEquals(
+        List.of("a", "go"),
+        Stream.of("a", "b", "go").filter(it -> steps.has("signal:" + it)).toList());
+    tight.call(new Call.Cancel(tight.nextCall(), "t"));
+    tight.call(new Call.Cancel(tight.nextCall(), "t:cleanup"));
+    assertEquals(0, tight.counts("work").usedShare());
+  }
+
+  @Test
+  void aSignalBeyondTheBoundOfTheHistoryIsRefused() {
+    desk.submit("t");
+    for (int i = 0; i <= SMALL.historyEntries() / 2; i++) {
+      desk.call(new Call.Signal(desk.nextCall(), "t", "s", Optional.of("" + i), Bytes.EMPTY));
+    }
+
+    assertTrue(((Answer.Refused) desk.answers.get(0)).message().contains("can have 50 signals"));
+  }
+
+  @Test
+  void aHandlerReadsAnEntryThatIsLargerThanAPage() {
+    desk.offer(A, 1);
+    AwardedTask run = desk.start("t");
+    desk.store(run, List.of(new StepCommand.Store("s", Bytes.wrap(new byte[256 * 1024]))));
+
+    for (int from = 0; from < 2; from++) {
+      desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), from));
+      assertEquals(1 - from, ((Answer.History) desk.answers.get(0)).steps().size());
+    }
   }
 }

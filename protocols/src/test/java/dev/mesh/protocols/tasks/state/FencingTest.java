@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Limit;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FencingTest {
   private static final Limit RATE = new Limit("rate", 10, 1_000);
 
-  private final StateFixture ledger = new StateFixture();
+  private final StateFixture ledger = new StateFixture(LedgerBounds.DEFAULT);
 
   /** Returns each change that a run causes, for the task {@code t} and a fencing token. */
   static Stream<Named<BiConsumer<LedgerEntry, Long>>> changesOfARun() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** A signal is stored once, keeps its place in its queue, and survives a fresh start. */
 class SignalsTest {
-  private final StateFixture ledger = new StateFixture();
+  private final StateFixture ledger = new StateFixture(LedgerBounds.DEFAULT);
 
   private Verdict queue(String name, String id, String value) {
     return ledger.apply(it -> it.signal("t", signal(name, value), Optional.of(id)));

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -37,11 +38,21 @@ final class StateFixture {
   /** After more tasks than this, the invariants are checked only at restarts. */
   private static final int MAX_CHECKED = 20;
 
-  final MemoryRows disk = new MemoryRows();
-  LedgerState state = new LedgerState(disk);
+  /** A lot has room for 4 small tasks. */
+  static final LedgerBounds SMALL =
+      new LedgerBounds(100, 1 << 20, 10, 1_000, 1 << 17, 1 << 18, 4, 64, 4, 100, 2, 4_096, 100);
+
+  private final LedgerBounds bounds;
+  MemoryRows disk = new MemoryRows();
+  LedgerState state;
   LedgerId ledger = LedgerId.ONLY;
   int level = LedgerBounds.LOTS_LEVEL;
   long now = 100_000;
+
+  StateFixture(LedgerBounds bounds) {
+    this.bounds = bounds;
+    this.state = new LedgerState(disk, bounds);
+  }
 
   /** Applies an entry, and returns the verdict of its last change. */
   Verdict apply(Consumer<LedgerEntry> changes) {
@@ -60,7 +71,7 @@ final class StateFixture {
 
   void restart() {
     disk.store(state);
-    state = new LedgerState(disk);
+    state = new LedgerState(disk, bounds);
     state.checkInvariants();
   }
 
@@ -114,5 +125,32 @@ final class StateFixture {
         .filter(it -> it.name().startsWith(prefix))
         .map(it -> it.name() + "=" + it.result().asUtf8())
         .toList();
+  }
+
+  /** Applies an entry of data format 4. */
+  void applyUnstamped(Consumer<LedgerEntry> changes) {
+    LedgerEntry entry = new LedgerEntry(0);
+    changes.accept(entry);
+    state.apply(entry.toUnstampedBytes(wall()));
+  }
+
+  /** Applies entries until no work is left, and returns their number. */
+  int finishWork() {
+    int entries = 0;
+    for (; state.hasWorkLeft(); entries++) {
+      assertTrue(entries < 100, "the work never ends");
+      apply(LedgerEntry::sweep);
+      restart();
+    }
+    return entries;
+  }
+
+  /** Goes on with a copy of the ledger, as after a restore. */
+  void restore() {
+    disk = new MemoryRows();
+    LedgerState copy = new LedgerState(disk, bounds);
+    new Redistribution(List.of(state), copy, ledger, () -> disk.store(copy)).run(0);
+    state = new LedgerState(disk, bounds);
+    state.checkInvariants();
   }
 }
