@@ -188,7 +188,8 @@ final class HistoryTrials {
             return bytes + " " + e.getMessage();
           }
         });
-    String result = peer.completes(peer.enqueue(Task.of("collector").after(before)));
+    String result =
+        peer.completes(peer.enqueue(Task.of("collector").after(before.toArray(String[]::new))));
 
     assertHas(2 * half * (LARGE - 100) + " ", result);
     assertHas("does not fit", result);

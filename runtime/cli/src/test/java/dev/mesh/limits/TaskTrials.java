@@ -48,7 +48,7 @@ final class TaskTrials {
   /** Runs a task whose every field is at its bound, by itself and as a child. */
   static void largestTask(TrialPeer peer, Row row) throws IOException {
     HttpServer listener =
-        HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     listener.createContext(
         "/",
         exchange -> {
@@ -70,9 +70,11 @@ final class TaskTrials {
   }
 
   private static Task largest(TrialPeer peer, int payloadBytes) {
+    List<String> before =
+        peer.enqueue(Task.MAX_AFTER, i -> Task.of("echo").id(name("before", i, 200)));
     return Task.of(name("largest", 0, 100))
         .payload(text(payloadBytes))
-        .after(peer.enqueue(Task.MAX_AFTER, i -> Task.of("echo").id(name("before", i, 200))))
+        .after(before.toArray(String[]::new))
         .capabilities(list(Task.MAX_CAPABILITIES, i -> name("c", i, 100) + ":required:100"))
         .group(name("group", 0, 100))
         .limit(name("limit", 0, 100), Integer.MAX_VALUE, Duration.ofDays(1))

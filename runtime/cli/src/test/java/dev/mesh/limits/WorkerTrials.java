@@ -165,7 +165,8 @@ final class WorkerTrials {
     int count = row.number(0) / LARGE;
     Task large = Task.of("echo").payload("p".repeat(LARGE - 100));
     List<String> before = peer.enqueue(count, i -> large.id("predecessor" + i));
-    List<String> ids = peer.enqueue(3, i -> Task.of("successor").after(before));
+    List<String> ids =
+        peer.enqueue(3, i -> Task.of("successor").after(before.toArray(String[]::new)));
     until(() -> peer.get("/v1/tasks/" + before.get(count - 1)).has("result"));
     until(() -> before.stream().noneMatch(it -> peer.get("/v1/tasks/" + it).has("awaitedBy")));
 
