@@ -70,7 +70,7 @@ class HeldTasksTest {
     List<Integer> seconds = new ArrayList<>();
     for (int second = 1; second < 20 && desk.state.heldTask("t").isPresent(); second++) {
       desk.pass(1_000);
-      if (desk.orders.containsKey(A.peer())) {
+      if (desk.orders.values().stream().anyMatch(it -> !it.awards().isEmpty())) {
         seconds.add(second);
       }
     }
