@@ -246,6 +246,8 @@
       <properties>
         <mesh.test.excluded/>
         <mesh.sim.factor>5</mesh.sim.factor>
+        <surefire.timeout>3600</surefire.timeout>
+        <failsafe.timeout>10800</failsafe.timeout>
       </properties>
     </profile>
     <!-- Simulations of more seeds than a build runs take as long as they take. -->

@@ -64,7 +64,7 @@ final class ChildRoom {
         for (Generation it : List.copyOf(starting.keySet())) {
           if (starting.get(it) == child) {
             starting.remove(it);
-            state.findNewChild(parent, child.name()).ifPresent(id -> beyond.put(it, id));
+            state.children().findNew(parent, child.name()).ifPresent(id -> beyond.put(it, id));
           }
         }
       }
@@ -116,6 +116,6 @@ final class ChildRoom {
   }
 
   private Optional<TaskRow> parentOf(TaskRow task) {
-    return state.parentOf(task).flatMap(state::findBrief);
+    return state.children().parentOf(task).flatMap(state::findBrief);
   }
 }

@@ -64,7 +64,7 @@ final class Chores {
     this.awards = awards;
     this.timers = queues.of(Line.Purpose.TIMER);
     this.tickets = queues.of(Line.Purpose.TICKET);
-    state.cancelledGroups().forEach(this::beginPass);
+    state.taskGroups().cancelled().forEach(this::beginPass);
   }
 
   /** Adds the changes that are due to the draft. */
@@ -85,7 +85,7 @@ final class Chores {
   /** Tells the replicas how much space results may take, along with other changes. */
   void boundResults(long space) {
     long bound = Math.max(space, state.bounds().historyBytes());
-    boolean hasMoved = Math.abs(bound - state.resultsBound()) > bound / 16;
+    boolean hasMoved = Math.abs(bound - state.shared().bound()) > bound / 16;
     if (hasMoved && state.worksInLots() && !isBounding && !desk.drafts().isEmpty()) {
       isBounding = true;
       Draft draft = desk.draft();
@@ -96,7 +96,7 @@ final class Chores {
 
   /** Stops the running children of a stopped parent ahead of their many siblings. */
   void tick() {
-    for (TaskRow task : state.heldOrphans()) {
+    for (TaskRow task : state.children().heldOrphans()) {
       if (!timers.isWithheld(task.id())) {
         stop(task, Status.CANCELLED, take(timers, task.id(), task.weight()));
       }
@@ -232,7 +232,10 @@ final class Chores {
   }
 
   private void beginPass(String group) {
-    state.cancelOf(group).ifPresent(order -> cancels.putIfAbsent(group, new Pass(order, "")));
+    state
+        .taskGroups()
+        .cancelOf(group)
+        .ifPresent(order -> cancels.putIfAbsent(group, new Pass(order, "")));
   }
 
   private void cancelNext(String group, long workBytes) {
@@ -257,7 +260,7 @@ final class Chores {
   }
 
   private void endPass(String group, Pass pass) {
-    if (state.cancelOf(group).isPresent() && pass.order() != Long.MAX_VALUE) {
+    if (state.taskGroups().cancelOf(group).isPresent() && pass.order() != Long.MAX_VALUE) {
       Draft draft = desk.draft();
       draft.entry.groupCancelled(group, pass.order());
       draft.then(verdict -> beginPass(group)); // a later call may have added tasks

@@ -109,7 +109,7 @@ final class Drafts {
 
   /** Returns the entry for a change that the task's parent learns of, too. */
   Draft latestWithParent(TaskRow task, long more) {
-    Optional<TaskRow> parent = state.parentOf(task).flatMap(state::findBrief);
+    Optional<TaskRow> parent = state.children().parentOf(task).flatMap(state::findBrief);
     return parent.isEmpty()
         ? latest(task, more)
         : latest(parent.get().id(), parent.get().bytes(), task.weight() + more);
@@ -159,6 +159,10 @@ final class Drafts {
       return Optional.empty();
     }
     proposed.add(next);
+    if (next.actions.size() != next.entry.size()) {
+      throw new IllegalStateException(
+          "%d changes have %d actions".formatted(next.entry.size(), next.actions.size()));
+    }
     Bytes entry = next.entry.toBytes(now, ledger);
     usualBytes = entry.length() + entry.length() / 4;
     return Optional.of(entry);

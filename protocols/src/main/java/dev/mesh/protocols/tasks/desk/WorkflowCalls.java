@@ -142,7 +142,7 @@ final class WorkflowCalls {
     List<Step> page = task.steps().page(call.from(), 2 * state.bounds().pageBytes());
     page = page.isEmpty() && call.from() < all.size() ? List.of(all.get(call.from())) : page;
     boolean isCut = call.from() + page.size() < all.size();
-    return new Answer.History(call.number(), state.forHandler(task, page), isCut);
+    return new Answer.History(call.number(), state.shared().forHandler(task, page), isCut);
   }
 
   private void refuseRun(PeerId caller, Call call, String id, long token) {

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.state.TaskRow.Owner;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  * an estate, which later entries hand over in lots. Any change to a child first {@link #settled
  * settles} that child, so no rule sees it between its two owners.
  */
-final class Children {
+public final class Children {
   /** The most children of one estate in a turn. */
   private static final int TURN = 64;
 
@@ -172,8 +173,25 @@ final class Children {
   // ---- the child
 
   /** Returns the task that gets the end of a child, also if the child is not settled yet. */
-  Optional<String> parentOf(TaskRow child) {
+  public Optional<String> parentOf(TaskRow child) {
     return child.ties().owner().map(it -> heirOf(it.parent()).orElse(it.parent()));
+  }
+
+  /** Returns the id of the child that the latest entry has started for an entry of its parent. */
+  public Optional<String> findNew(String parent, String step) {
+    return state
+        .tasks
+        .inHeap()
+        .filter(it -> it.isChildOf(parent) && it.ties().owner().orElseThrow().step().equals(step))
+        .max(Comparator.comparingLong(it -> it.record().order()))
+        .map(TaskRow::id);
+  }
+
+  /** Returns the held tasks that must be cancelled with their parents, and have no chore yet. */
+  public List<TaskRow> heldOrphans() {
+    return hasWorkLeft()
+        ? state.tasks.inHeap().filter(it -> it.record().isHeld() && isUnsettledOrphan(it)).toList()
+        : List.of();
   }
 
   private Optional<String> heirOf(String parent) {
@@ -181,7 +199,7 @@ final class Children {
   }
 
   /** Returns whether a task must be cancelled with its parent, and is not settled yet. */
-  boolean isUnsettledOrphan(TaskRow task) {
+  private boolean isUnsettledOrphan(TaskRow task) {
     return task.ties()
         .owner()
         .filter(it -> heirOf(it.parent()).isPresent())

@@ -12,7 +12,6 @@ import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -21,7 +20,6 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -249,37 +247,9 @@ public final class LedgerState {
     return bounds;
   }
 
-  /** Returns the id of the task whose history gets the end of this one. */
-  public Optional<String> parentOf(TaskRow task) {
-    return children.parentOf(task);
-  }
-
-  /** Returns the id of the child that the latest entry has started for an entry of its parent. */
-  public Optional<String> findNewChild(String parent, String step) {
-    return tasks
-        .inHeap()
-        .filter(it -> it.isChildOf(parent) && it.ties().owner().orElseThrow().step().equals(step))
-        .max(Comparator.comparingLong(it -> it.record().order()))
-        .map(TaskRow::id);
-  }
-
   /** Returns the latest award of a task, with the first page of its history. */
   public AwardedTask awardOf(TaskRecord task) {
-    return AwardedTask.of(task, forHandler(task, task.steps().page(0, bounds.pageBytes())));
-  }
-
-  /** Returns entries of an open task's history as its handler gets them. */
-  public List<Step> forHandler(TaskRecord task, List<Step> entries) {
-    if (task.steps().sharedBytes() == 0) {
-      return entries;
-    }
-    String kind = task.content().readKind();
-    return entries.stream().map(it -> shared.forHandler(kind, it)).toList();
-  }
-
-  /** Returns the bound that {@link Changes#boundResults} has set. */
-  public long resultsBound() {
-    return shared.bound();
+    return AwardedTask.of(task, shared.forHandler(task, task.steps().page(0, bounds.pageBytes())));
   }
 
   /** Returns an open or a failed task. */
@@ -311,16 +281,6 @@ public final class LedgerState {
     return tasks.inHeap().map(TaskRow::record).filter(TaskRecord::isHeld).toList();
   }
 
-  /** Returns the held tasks that must be cancelled with their parents, and have no chore yet. */
-  public List<TaskRow> heldOrphans() {
-    return children.hasWorkLeft()
-        ? tasks
-            .inHeap()
-            .filter(it -> it.record().isHeld() && children.isUnsettledOrphan(it))
-            .toList()
-        : List.of();
-  }
-
   /** Returns the approximate heap size of the tasks that workers hold. */
   public long heldBytes() {
     return tasks.heldBytes();
@@ -339,16 +299,6 @@ public final class LedgerState {
   /** Returns the places of this ledger's tasks that wait for the same permits as a ticket. */
   public List<Place> rivalsOf(String ticket) {
     return limits.rivalsOf(ticket);
-  }
-
-  /** Returns the task groups that are being cancelled, see {@link Changes#cancelGroup}. */
-  public List<String> cancelledGroups() {
-    return groups.cancelled();
-  }
-
-  /** Returns the order below which the tasks of a group must be cancelled. */
-  public Optional<Long> cancelOf(String group) {
-    return groups.cancelOf(group);
   }
 
   /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
@@ -385,6 +335,18 @@ public final class LedgerState {
 
   public Failures failures() {
     return failures;
+  }
+
+  public Children children() {
+    return children;
+  }
+
+  public SharedResults shared() {
+    return shared;
+  }
+
+  public TaskGroups taskGroups() {
+    return groups;
   }
 
   public Mail mail() {

@@ -145,7 +145,7 @@ public final class Redistribution {
   }
 
   private void copyGroups(LedgerState source) {
-    source.cancelledGroups().forEach(name -> state.groups.beginCancel(name, state.order));
+    source.taskGroups().cancelled().forEach(name -> state.groups.beginCancel(name, state.order));
     if (ledger.number() == 0) {
       source.groups.forEach(
           (name, old) -> {

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.SharedValue;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -22,7 +23,7 @@ import java.util.zip.Checksum;
  * histories have a {@link SharedValue} in its place. It counts for the disk space of that kind, and
  * is deleted when the last of these tasks has ended.
  */
-final class SharedResults {
+public final class SharedResults {
   private static final Key BOUND = Table.COUNTERS.key().plus("results");
 
   /** A kind that takes less than one part in so many of the bound gets results in any case. */
@@ -44,7 +45,8 @@ final class SharedResults {
     this.bound = rows.get(BOUND).map(it -> new BinaryReader(it).i64()).orElse(Long.MAX_VALUE);
   }
 
-  long bound() {
+  /** Returns the bound that {@link Changes#boundResults} has set. */
+  public long bound() {
     return bound;
   }
 
@@ -130,8 +132,17 @@ final class SharedResults {
         : task.with(steps.map(it -> forHandler(task.kind(), it)));
   }
 
+  /** Returns entries of an open task's history as its handler gets them. */
+  public List<Step> forHandler(TaskRecord task, List<Step> entries) {
+    if (task.steps().sharedBytes() == 0) {
+      return entries;
+    }
+    String kind = task.content().readKind();
+    return entries.stream().map(it -> forHandler(kind, it)).toList();
+  }
+
   /** Returns an entry of a history as the handler gets it. */
-  Step forHandler(String kind, Step step) {
+  private Step forHandler(String kind, Step step) {
     if (!SharedValue.isStoredIn(step)) {
       return step;
     }

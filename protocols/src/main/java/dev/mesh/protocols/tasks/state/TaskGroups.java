@@ -22,7 +22,7 @@ import java.util.function.UnaryOperator;
  * The task groups of a ledger. A group exists from its first task until the ledger no longer keeps
  * any of its tasks.
  */
-final class TaskGroups {
+public final class TaskGroups {
   /**
    * A group as it is stored.
    *
@@ -126,11 +126,13 @@ final class TaskGroups {
     return isOver;
   }
 
-  Optional<Long> cancelOf(String name) {
+  /** Returns the order below which the tasks of a group must be cancelled. */
+  public Optional<Long> cancelOf(String name) {
     return cancels.get(name).map(it -> new BinaryReader(it).i64());
   }
 
-  List<String> cancelled() {
+  /** Returns the groups that are being cancelled, see {@link Changes#cancelGroup}. */
+  public List<String> cancelled() {
     List<String> names = new ArrayList<>();
     cancels.forEach((name, order) -> names.add(name));
     return names;

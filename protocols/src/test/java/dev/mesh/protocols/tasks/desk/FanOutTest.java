@@ -234,7 +234,7 @@ class FanOutTest {
     desk.pass(0);
     assertEquals(3_000, desk.state.group("g").orElseThrow().cancelled());
     assertEquals(Call.Phase.QUEUED, desk.view("z").phase());
-    assertEquals(List.of(), desk.state.cancelledGroups());
+    assertEquals(List.of(), desk.state.taskGroups().cancelled());
   }
 
   @Test

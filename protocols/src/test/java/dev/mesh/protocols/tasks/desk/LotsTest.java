@@ -83,7 +83,7 @@ class LotsTest {
     submit(3 * (int) each, spec().group("g"), bytes);
 
     assertEquals(List.of(each, each, each), changesOf(Counter.CANCELLED, this::cancelGroup));
-    assertEquals(List.of(), desk.state.cancelledGroups());
+    assertEquals(List.of(), desk.state.taskGroups().cancelled());
   }
 
   @Test
@@ -239,7 +239,7 @@ class LotsTest {
       assertEquals(used / 5_400.0, shares.usedShare("work"));
     }
     desk.submit("another");
-    assertEquals(3L << 29, desk.state.resultsBound());
+    assertEquals(3L << 29, desk.state.shared().bound());
   }
 
   @Test

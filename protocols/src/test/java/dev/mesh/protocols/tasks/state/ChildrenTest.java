@@ -68,7 +68,7 @@ class ChildrenTest {
 
     assertNoRowIsLeft();
     assertEquals(List.of("p:2"), abandoned());
-    assertEquals(Optional.of("p:cleanup"), ledger.state.parentOf(ledger.row("p:2")));
+    assertEquals(Optional.of("p:cleanup"), ledger.state.children().parentOf(ledger.row("p:2")));
   }
 
   @ParameterizedTest
@@ -93,8 +93,9 @@ class ChildrenTest {
     ledger.end("p", 0, Status.CANCELLED);
 
     assertEquals(4, abandoned().size());
-    assertEquals(List.of("p:y"), ledger.state.heldOrphans().stream().map(TaskRow::id).toList());
-    assertEquals(Optional.of("p:cleanup"), ledger.state.parentOf(ledger.row("p:9")));
+    assertEquals(
+        List.of("p:y"), ledger.state.children().heldOrphans().stream().map(TaskRow::id).toList());
+    assertEquals(Optional.of("p:cleanup"), ledger.state.children().parentOf(ledger.row("p:9")));
     assertEquals(Verdict.STALE, ledger.tryAward("p:9"));
     assertEquals(9, abandoned().size());
     assertNoRowIsLeft();

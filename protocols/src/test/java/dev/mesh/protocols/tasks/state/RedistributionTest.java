@@ -137,8 +137,8 @@ class RedistributionTest {
     back.apply(cancel.toBytes(back.stamp(), LedgerId.ONLY));
 
     TaskRecord next = back.openTask("next").orElseThrow();
-    assertEquals(result, back.forHandler(next, next.steps().finished()).get(0).result());
+    assertEquals(result, back.shared().forHandler(next, next.steps().finished()).get(0).result());
     assertTrue(back.find("parent:c").orElseThrow().isAbandoned());
-    assertEquals(List.of("g"), back.cancelledGroups());
+    assertEquals(List.of("g"), back.taskGroups().cancelled());
   }
 }
