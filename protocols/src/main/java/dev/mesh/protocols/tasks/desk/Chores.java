@@ -194,7 +194,7 @@ final class Chores {
   private void onTimer(Line line, TaskRow task, AfterCommit then) {
     if (line.equals(Line.DEADLINES)) {
       stop(task, Status.EXPIRED, then);
-    } else if (task.isAbandoned()) {
+    } else if (isBeingCancelled(task)) {
       stop(task, Status.CANCELLED, then);
     } else if (task.waits().failed().isPresent()) {
       String error =
@@ -211,6 +211,17 @@ final class Chores {
   }
 
   // ---- cancels
+
+  /** Such a task must not fail because the same cancel has reached its predecessor first. */
+  private boolean isBeingCancelled(TaskRow task) {
+    return task.isAbandoned()
+        || state.children().isUnsettledOrphan(task)
+        || task.spec()
+            .group()
+            .map(cancels::get)
+            .filter(pass -> task.record().order() < pass.order())
+            .isPresent();
+  }
 
   /**
    * Begins to cancel the tasks that a group has now. From level 2 on, the log records that, so the

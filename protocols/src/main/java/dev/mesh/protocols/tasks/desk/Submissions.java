@@ -85,6 +85,10 @@ final class Submissions {
   String whyFull(String kind) {
     int ledgers = desk.ledger().count();
     String where = ledgers == 1 ? "" : " in one of the %d ledgers".formatted(ledgers);
+    if (parts.shares().used(kind) == 0) {
+      return "the task is larger than what the other kinds leave as the share of the disk for kind '%s'%s; 'mesh status' names the kinds that take most; submit again when some of their tasks have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+          .formatted(kind, where);
+    }
     return "%d tasks of kind '%s' are open%s, and their %d bytes fill the kind's share of the disk; submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
         .formatted(state.kinds().of(kind).open(), kind, where, parts.shares().used(kind));
   }

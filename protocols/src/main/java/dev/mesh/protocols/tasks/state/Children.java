@@ -199,7 +199,7 @@ public final class Children {
   }
 
   /** Returns whether a task must be cancelled with its parent, and is not settled yet. */
-  private boolean isUnsettledOrphan(TaskRow task) {
+  public boolean isUnsettledOrphan(TaskRow task) {
     return task.ties()
         .owner()
         .filter(it -> heirOf(it.parent()).isPresent())

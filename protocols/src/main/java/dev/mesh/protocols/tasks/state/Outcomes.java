@@ -63,7 +63,7 @@ public final class Outcomes {
       return withResult(steps, other, result, state.bounds);
     }
     String error =
-        "task '%s' has completed, but the disk had no room for its result of %d bytes; let the waiting tasks of kind '%s' run, or give the mesh more space (mesh.tasks.max-open-bytes)";
+        "task '%s' has completed, but the disk had no room for its result of %d bytes; submit its successor again under a new id, when fewer tasks of kind '%s' wait or the mesh has more space (mesh.tasks.max-open-bytes)";
     return steps.plus(
         state
             .shared

@@ -237,6 +237,19 @@ class FanOutTest {
     assertEquals(List.of(), desk.state.taskGroups().cancelled());
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCancelLetsNoneOfItsTasksFailBehindAnother(boolean ofGroup) {
+    AwardedTask run = start("p");
+    desk.store(run, List.of(child("a", spec().kind("part").group("g"), 0)));
+    desk.store(run, children("z", 6_000, spec().kind("part").group("g").after("p:a"), 0));
+
+    long call = desk.nextCall();
+    desk.call(ofGroup ? new Call.CancelGroup(call, "g") : new Call.Cancel(call, "p"));
+
+    assertEquals(6_001, count("part", Counter.CANCELLED));
+  }
+
   @Test
   void aLimitShowsFewTasksWhateverTheirPriorities() {
     Limit limit = new Limit("api", 50, 0);
