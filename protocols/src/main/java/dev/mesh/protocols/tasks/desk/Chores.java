@@ -103,9 +103,9 @@ final class Chores {
     }
   }
 
-  /** Chores take half of an entry, and leave the rest to other tasks. */
+  /** Chores take at most half of an entry, and leave the rest to other tasks. */
   private long lotBytes() {
-    return state.bounds().lotBytes() / 2;
+    return Math.min(state.bounds().lotBytes() / 2, state.bounds().backgroundBytes());
   }
 
   /** Counts a chore, and keeps its task from another one until the returned action has run. */

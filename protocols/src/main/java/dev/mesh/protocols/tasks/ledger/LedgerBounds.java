@@ -41,6 +41,8 @@ public record LedgerBounds(
   /** Touching a task counts as much work as reading and writing this many of its bytes. */
   public static final int TOUCH_BYTES = 4 * 1024;
 
+  private static final int MAX_BACKGROUND_LOT = 250;
+
   public static final LedgerBounds DEFAULT =
       new LedgerBounds(
           Steps.MAX,
@@ -60,5 +62,13 @@ public record LedgerBounds(
   /** Returns the work of one lot, in bytes. */
   public long lotBytes() {
     return (long) lot * TOUCH_BYTES;
+  }
+
+  /**
+   * Returns the work of a lot that nobody waits for. It is smaller, because every other task waits
+   * for the entries that carry such lots.
+   */
+  public long backgroundBytes() {
+    return (long) Math.min(lot, MAX_BACKGROUND_LOT) * TOUCH_BYTES;
   }
 }

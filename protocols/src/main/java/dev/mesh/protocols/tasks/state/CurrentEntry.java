@@ -34,8 +34,8 @@ final class CurrentEntry {
     return isStamped && level >= LedgerBounds.LOTS_LEVEL;
   }
 
-  void beginLot(LedgerBounds bounds) {
-    lotBytes = bounds.lotBytes();
+  void beginLot(long bytes) {
+    lotBytes = bytes;
   }
 
   boolean hasRoomInLot() {

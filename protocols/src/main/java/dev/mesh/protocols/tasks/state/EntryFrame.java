@@ -100,7 +100,7 @@ final class EntryFrame {
       state.dependencies.goOn();
       deliverToSelf();
     }
-    entry.beginLot(state.bounds); // for the letters of other ledgers
+    entry.beginLot(state.bounds.lotBytes()); // for the letters of other ledgers
   }
 
   void beginUnstamped(long wallMillis) {
@@ -115,7 +115,8 @@ final class EntryFrame {
       inLot(state.children::goOn);
       inLot(state.watchers::goOn);
       inLot(state.dependencies::goOn);
-      inLot(this::deliverToSelf);
+      entry.beginLot(state.bounds.lotBytes()); // the leader has weighed most of these letters
+      deliverToSelf();
     } else if (entry.level < LedgerBounds.LOTS_LEVEL) {
       deliverToSelf();
     }
@@ -124,7 +125,7 @@ final class EntryFrame {
   }
 
   private void inLot(Runnable work) {
-    entry.beginLot(state.bounds);
+    entry.beginLot(state.bounds.backgroundBytes());
     work.run();
   }
 

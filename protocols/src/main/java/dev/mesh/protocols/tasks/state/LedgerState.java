@@ -53,7 +53,7 @@ public final class LedgerState {
 
   // A checkpoint is due at any of these sizes. They bound the heap, and the time that it takes.
   private static final int MAX_UNSTORED_TASKS = 4_000;
-  private static final int MAX_UNSTORED_ROWS = 20_000;
+  private static final int MAX_UNSTORED_ROWS = 10_000;
   private static final long MAX_UNSTORED_BYTES = 16 << 20;
 
   final CurrentEntry entry = new CurrentEntry();

@@ -120,7 +120,7 @@ class BacklogTest {
     desk.call(new Call.Cancel(desk.nextCall(), "old-00007"));
     desk.pass(100);
     assertEquals(BACKLOG - 1, desk.state.group("g").orElseThrow().expired());
-    assertTrue(desk.largestEntry > 400 && desk.largestEntry <= 500, "" + desk.largestEntry);
+    assertTrue(desk.largestEntry > 200 && desk.largestEntry <= 250, "" + desk.largestEntry);
 
     desk.pass(3 * DeskFixture.SETTINGS.retentionMillis());
     fill(spec().group("h").build(), "");
@@ -129,7 +129,7 @@ class BacklogTest {
     assertEquals(
         BACKLOG,
         assertInstanceOf(Answer.FoundGroup.class, desk.answers.get(0)).group().cancelled());
-    assertTrue(desk.largestEntry > 400 && desk.largestEntry <= 500, "" + desk.largestEntry);
+    assertTrue(desk.largestEntry > 200 && desk.largestEntry <= 250, "" + desk.largestEntry);
   }
 
   @Test
