@@ -35,6 +35,7 @@ import java.util.TreeSet;
  *   <li>how updates spread: {@link HealthBroadcasts};
  *   <li>how this peer refutes an accusation: {@link OwnIncarnation};
  *   <li>cut links: {@link LinkStateTable}, and {@link StoppedPeers};
+ *   <li>links that lose packets or are congested: {@link Lateness};
  *   <li>probes of a peer that may only be busy: {@link ObservedPeer#markProbeHeard};
  *   <li>when the connections to a silent peer are replaced: {@link ReconnectTimer};
  *   <li>longer time-outs while this peer is slow: {@link LocalHealth};
@@ -81,6 +82,12 @@ public final class FailureDetector {
      * the other peers.
      */
     record VerdictChanged(long nowNanos, boolean writable) implements Input {}
+
+    /**
+     * All peers understand the grades of links (feature level 2), so the detector reports them from
+     * now on. Earlier, peers of two releases would find different majority sides.
+     */
+    record GradesAllowed(long nowNanos) implements Input {}
   }
 
   /** The messages that the host has to send, and the findings of the detector. */
@@ -149,6 +156,7 @@ public final class FailureDetector {
   private final List<Effect> effects = new ArrayList<>();
   private ObserverRings rings = ObserverRings.NONE;
   private long intervalStartNanos;
+  private boolean areGradesAllowed;
 
   /**
    * Creates the detector of {@code self}.
@@ -187,6 +195,8 @@ public final class FailureDetector {
       Optional.ofNullable(observed.get(it.from())).ifPresent(peer -> peer.markProbeHeard(now));
     } else if (input instanceof Input.VerdictChanged it) {
       links.updateWritable(it.writable());
+    } else if (input instanceof Input.GradesAllowed) {
+      areGradesAllowed = true;
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
@@ -213,6 +223,11 @@ public final class FailureDetector {
    */
   public Map<PeerId, Set<PeerId>> unheard() {
     return links.unheard();
+  }
+
+  /** Returns, for each peer, the {@link LinkReport#grades} that it reports. */
+  public Map<PeerId, Map<PeerId, Integer>> grades() {
+    return links.grades();
   }
 
   /**
@@ -268,7 +283,11 @@ public final class FailureDetector {
         .unheard(now)
         .limit(Math.max(0, LinkReport.MAX_UNHEARD - unheard.size()))
         .forEach(unheard::add);
-    links.updateOwn(unheard);
+    links.updateOwn(unheard, reportsGrades() ? observed.grades() : Map.of());
+  }
+
+  private boolean reportsGrades() {
+    return areGradesAllowed && rings.isFullMesh();
   }
 
   /**
@@ -290,6 +309,7 @@ public final class FailureDetector {
       endInterval(now);
     }
     pauses.checkAnswers(observed.all()); // a peer that observes no other needs no answer
+    observed.all().forEach(peer -> peer.lateness().tick(now));
     reportLinks(now);
     observed.tickReconnects(now).forEach(peer -> effects.add(new Effect.Reconnect(peer)));
     observed.toProbe(now).forEach(peer -> effects.add(new Effect.Probe(peer)));
@@ -316,7 +336,7 @@ public final class FailureDetector {
           new HealthUpdate(id, known.get().incarnation(), Health.SUSPECT, self), true, now);
     }
     boolean pingAgain = peer.owesAnswer() && peer.silenceNanos(now) < 2 * timeoutNanos;
-    if (pingNow || pingAgain) {
+    if (pingNow || pingAgain || (reportsGrades() && peer.lateness().needsPing(now))) {
       peer.markPinged(now);
       send(id, new Heartbeat.Ping(self, own.current(), now, broadcasts.takeFor(id), links.take()));
       if (isSilent && broadcasts.is(id, Health.SUSPECT)) {

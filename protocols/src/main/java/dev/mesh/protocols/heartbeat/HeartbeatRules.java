@@ -21,6 +21,10 @@ final class HeartbeatRules {
       return Optional.of(
           "more than %d link reports, or more than %d peers in one"
               .formatted(Heartbeat.MAX_LINKS, LinkReport.MAX_UNHEARD));
+    } else if (message.links().stream().anyMatch(HeartbeatRules::hasImpossibleGrades)) {
+      return Optional.of(
+          "more than %d grades in a link report, or one outside 1 to %d"
+              .formatted(LinkReport.MAX_UNHEARD, LinkReport.WORST_GRADE));
     } else if (isImpossible(message.incarnation())) {
       return Optional.of("an impossible incarnation of its own, " + message.incarnation());
     } else if (message instanceof Heartbeat.AskConfirmation it) {
@@ -50,6 +54,11 @@ final class HeartbeatRules {
           "%s reported %s as %s".formatted(update.by(), update.peer(), update.health()));
     }
     return Optional.empty();
+  }
+
+  private static boolean hasImpossibleGrades(LinkReport report) {
+    return report.grades().size() > LinkReport.MAX_UNHEARD
+        || report.grades().values().stream().anyMatch(it -> it < 1 || it > LinkReport.WORST_GRADE);
   }
 
   private static boolean isImpossible(Incarnation incarnation) {

@@ -10,10 +10,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The latest {@link LinkReport} of each peer: which links of the mesh are cut. Reports travel with
- * pings and pongs, also through third peers. So two peers that do not hear each other still learn
- * of the same cut links. Each report is repeated often enough to reach all peers. A report that
- * names a cut link is repeated until a newer report replaces it.
+ * The latest {@link LinkReport} of each peer: which links of the mesh are cut or bad. Reports
+ * travel with pings and pongs, also through third peers. So two peers that do not hear each other
+ * still learn of the same cut links. Each report is repeated often enough to reach all peers. A
+ * report that names a cut or bad link is repeated until a newer report replaces it.
  *
  * <p>The table is empty in a mesh that is too large for all peers to observe each other.
  */
@@ -55,13 +55,16 @@ final class LinkStateTable {
   }
 
   /** Writes a new report of this peer if it would differ from the last one. */
-  void updateOwn(Set<PeerId> unheard) {
+  void updateOwn(Set<PeerId> unheard, Map<PeerId, Integer> grades) {
     LinkReport before = latest.get(self);
     boolean isNews =
-        before == null || !before.unheard().equals(unheard) || before.writable() != writable;
+        before == null
+            || !before.unheard().equals(unheard)
+            || before.writable() != writable
+            || !before.grades().equals(grades);
     if (isNews && rings.contains(self)) {
       long number = before == null ? 0 : before.number() + 1;
-      put(new LinkReport(self, life, number, unheard, writable));
+      put(new LinkReport(self, life, number, unheard, writable, grades));
     }
   }
 
@@ -74,7 +77,9 @@ final class LinkStateTable {
     LinkReport known = latest.get(peer);
     if (peer.equals(self) && known != null && report.overrides(known) && report.life() == life) {
       // An earlier detector of this process sent the report, so continue numbering after it.
-      put(new LinkReport(self, life, report.number() + 1, known.unheard(), known.writable()));
+      put(
+          new LinkReport(
+              self, life, report.number() + 1, known.unheard(), known.writable(), known.grades()));
       return;
     }
     if (known != null && known.overrides(report)) {
@@ -104,7 +109,7 @@ final class LinkStateTable {
   List<LinkReport> take() {
     List<LinkReport> taken =
         latest.values().stream()
-            .filter(it -> timesSent.containsKey(it.peer()) || !it.unheard().isEmpty())
+            .filter(it -> timesSent.containsKey(it.peer()) || it.namesBadLink())
             .sorted(
                 Comparator.comparingInt(it -> timesSent.getOrDefault(it.peer(), retransmissions)))
             .limit(Heartbeat.MAX_LINKS)
@@ -121,6 +126,13 @@ final class LinkStateTable {
     Map<PeerId, Set<PeerId>> unheard = new TreeMap<>();
     latest.forEach((peer, report) -> unheard.put(peer, report.unheard()));
     return unheard;
+  }
+
+  /** Returns, for each peer, the grades that it gives its links. */
+  Map<PeerId, Map<PeerId, Integer>> grades() {
+    Map<PeerId, Map<PeerId, Integer>> grades = new TreeMap<>();
+    latest.forEach((peer, report) -> grades.put(peer, report.grades()));
+    return grades;
   }
 
   /** Returns the peers that report themselves as writable. */

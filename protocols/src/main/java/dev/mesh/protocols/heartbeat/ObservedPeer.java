@@ -38,6 +38,7 @@ final class ObservedPeer {
   private final TreeMap<PeerId, Long> confirmations = new TreeMap<>();
 
   private final ReconnectTimer reconnects = new ReconnectTimer();
+  private final Lateness lateness = new Lateness();
 
   ObservedPeer(long nowNanos) {
     aliveAt = nowNanos;
@@ -62,6 +63,7 @@ final class ObservedPeer {
   void awaitFirstMessage() {
     messageAt = NEVER;
     probeHeardAt = NEVER;
+    lateness.markRestart();
   }
 
   boolean needsProbe(long nowNanos) {
@@ -85,11 +87,13 @@ final class ObservedPeer {
 
   void markPinged(long nowNanos) {
     reconnects.markPinged(nowNanos);
+    lateness.markPinged(nowNanos);
     pingedAt = nowNanos;
   }
 
   void markAnswer(long pingSentAtNanos, long nowNanos) {
     reconnects.markAnswer();
+    lateness.markAnswer(pingSentAtNanos, nowNanos);
     long nanos = nowNanos - pingSentAtNanos;
     answeredPingAt = Math.max(answeredPingAt, pingSentAtNanos);
     latency =
@@ -106,11 +110,16 @@ final class ObservedPeer {
     messageAt = Math.min(nowNanos, messageAt + pauseNanos);
     probeHeardAt = Math.min(nowNanos, probeHeardAt + pauseNanos);
     reconnects.excusePause(pauseNanos, nowNanos);
+    lateness.excusePause();
     confirmations.clear();
   }
 
   ReconnectTimer reconnects() {
     return reconnects;
+  }
+
+  Lateness lateness() {
+    return lateness;
   }
 
   /** Returns the time since the last sign of life. */

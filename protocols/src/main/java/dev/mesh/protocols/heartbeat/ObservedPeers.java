@@ -86,6 +86,14 @@ final class ObservedPeers {
     return peers.keySet().stream().filter(id -> peers.get(id).needsProbe(nowNanos)).toList();
   }
 
+  /** Returns the grade of each link that has one. */
+  Map<PeerId, Integer> grades() {
+    Map<PeerId, Integer> grades = new TreeMap<>();
+    peers.forEach((id, peer) -> grades.put(id, peer.lateness().grade()));
+    grades.values().removeIf(grade -> grade == 0);
+    return grades;
+  }
+
   /** Returns the observed peers to which the link is cut. */
   Set<PeerId> unheard(long nowNanos) {
     Set<PeerId> unheard = new TreeSet<>(peers.keySet());

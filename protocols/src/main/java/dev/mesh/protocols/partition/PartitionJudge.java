@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -16,21 +17,21 @@ import java.util.TreeSet;
  * Decides on which side of a partition this peer is, and what it may do there.
  *
  * <ul>
- *   <li><b>The majority side</b> is the largest set of registered peers that all hear each other
- *       ({@link Clique}), if that set is a strict majority of the registry. Peers tell each other
- *       which peers they do not hear, so they all find the same side. If a single link is cut, one
- *       of its two ends is on the majority side and the other is not. If two such sets have the
- *       same size, the set with more writable peers wins, so a returning peer does not displace a
- *       peer that already accepts writes.
+ *   <li><b>The majority side</b> is a set of registered peers that all hear each other ({@link
+ *       Side}), if that set is a strict majority of the registry. Peers tell each other which peers
+ *       they do not hear or hear badly, so they all find the same side. If a single link is cut,
+ *       one of its two ends is on the majority side and the other is not. The end with the better
+ *       other links wins; among equals, a returning peer does not displace a writable one.
  *   <li><b>Writes</b> ({@code nextVerdict}): a peer on the majority side may write at once. Any
  *       other peer turns read-only after {@code readOnlyAfterMillis}, or at once if its process was
- *       paused. A peer that is not registered yet is treated as part of the majority side if it
- *       hears all peers on that side.
- *   <li><b>Removal</b> ({@code membersToRemove}): the majority side removes a cluster member that
- *       was lost for {@code removeAfterMillis}, if nobody on that side hears the member or nothing
- *       has changed for {@code agreementMillis}. A removed peer must replace its actor system, so a
- *       peer that has only just returned to the majority side removes nobody. Minorities and equal
- *       halves remove nobody, so two sides can never remove each other.
+ *       paused. A peer that still hears a majority waits at least {@code agreementMillis}, because
+ *       the reports that clear it may be under way. A peer that is not registered yet is treated as
+ *       part of the majority side if it hears all peers on that side.
+ *   <li><b>Removal</b> ({@code membersToRemove}): the core of the majority side removes a cluster
+ *       member that was lost for {@code removeAfterMillis}, if nobody on that side hears the member
+ *       or nothing has changed for {@code agreementMillis}. A removed peer must replace its actor
+ *       system, so a peer that has only just returned to the majority side removes nobody.
+ *       Minorities and equal halves remove nobody, so two sides can never remove each other.
  * </ul>
  *
  * <p>Heartbeats alone decide who may write. The failure detector of Pekko's cluster only counts for
@@ -72,15 +73,37 @@ public final class PartitionJudge {
    * @param live this peer and all others that have neither stopped nor failed; empty until the
    *     heartbeats have begun
    * @param unheard for each peer, the peers that it does not hear, according to its latest report
+   * @param grades for each peer, the grades of its links that are not steady; higher is worse
    * @param writable the peers that report themselves as writable
    * @param inTouch whether a majority has answered this peer since its last pause
    */
   public record Connectivity(
-      Set<PeerId> live, Map<PeerId, Set<PeerId>> unheard, Set<PeerId> writable, boolean inTouch) {
+      Set<PeerId> live,
+      Map<PeerId, Set<PeerId>> unheard,
+      Map<PeerId, Map<PeerId, Integer>> grades,
+      Set<PeerId> writable,
+      boolean inTouch) {
     public Connectivity {
       live = Set.copyOf(live);
       unheard = Map.copyOf(unheard);
+      grades = Map.copyOf(grades);
       writable = Set.copyOf(writable);
+    }
+
+    boolean doesNotHear(PeerId one, PeerId other) {
+      return unheard.getOrDefault(one, Set.of()).contains(other);
+    }
+
+    /** Returns whether either end reports the link as cut. */
+    boolean isCut(PeerId one, PeerId other) {
+      return doesNotHear(one, other) || doesNotHear(other, one);
+    }
+
+    /** Returns the worse of the grades that the two ends give their link. */
+    int grade(PeerId one, PeerId other) {
+      return Math.max(
+          grades.getOrDefault(one, Map.of()).getOrDefault(other, 0),
+          grades.getOrDefault(other, Map.of()).getOrDefault(one, 0));
     }
   }
 
@@ -123,9 +146,9 @@ public final class PartitionJudge {
       new Input(
           0,
           Set.of(),
-          new Connectivity(Set.of(), Map.of(), Set.of(), true),
+          new Connectivity(Set.of(), Map.of(), Map.of(), Set.of(), true),
           new ClusterMembers(Set.of(), Set.of()));
-  private Set<PeerId> side = Set.of();
+  private Side side = Side.NONE;
   private Verdict verdict = Verdict.NOT_JUDGED;
 
   /** When {@link #side}, the registry or the cluster last changed, or when a pause last ended. */
@@ -184,11 +207,11 @@ public final class PartitionJudge {
   }
 
   /**
-   * Returns the largest set of registered peers that all hear each other. It is the majority side
-   * if it is a majority of the registry.
+   * Returns the registered peers that go on together, see {@link Side}. They are the majority side
+   * if they are a majority of the registry.
    */
   public Set<PeerId> side() {
-    return side;
+    return side.peers();
   }
 
   /**
@@ -221,11 +244,8 @@ public final class PartitionJudge {
     boolean registryChanged = !input.registry().equals(latest.registry());
     boolean changed = registryChanged || !input.cluster().equals(latest.cluster());
     if (registryChanged || !input.connectivity().equals(latest.connectivity())) {
-      Set<PeerId> candidates = new HashSet<>(input.registry());
-      candidates.retainAll(input.connectivity().live());
-      Connectivity known = input.connectivity();
-      Set<PeerId> found = Set.copyOf(Clique.largest(candidates, known.unheard(), known.writable()));
-      changed |= !found.equals(side);
+      Side found = Side.of(input.registry(), input.connectivity());
+      changed |= !found.peers().equals(side.peers());
       side = found;
     }
     // A paused peer has observed nothing, so it cannot say that nothing has changed.
@@ -254,7 +274,7 @@ public final class PartitionJudge {
     } else if (verdict.writable() && mayStillWrite()) {
       return verdict;
     }
-    int heard = registered - cutOffFrom(latest.registry()).size();
+    int heard = countHeard();
     if (!latest.connectivity().inTouch()) {
       return Verdict.readOnly(
           "no majority of the other peers has answered since this peer was paused or cut off");
@@ -262,15 +282,24 @@ public final class PartitionJudge {
       return Verdict.readOnly(
           "only %d of %d registered peers are in reach; writes need %d"
               .formatted(heard, registered, registered / 2 + 1));
-    } else if (!isMajority(side.size())) {
+    } else if (!isMajority(side().size())) {
       return Verdict.readOnly(
           "no majority of the %d registered peers hear each other".formatted(registered));
     }
+    String why =
+        side.unsteady().contains(self)
+            ? "the links of this peer lose packets or are congested"
+            : "the link between this peer and %s is cut"
+                .formatted(cutOffFrom(side()).stream().map(PeerId::value).collect(joining(", ")));
     return new Verdict(
         false,
         now - changedAtMillis >= agreementMillis,
-        "the link between this peer and %s is cut, and the other registered peers go on"
-            .formatted(cutOffFrom(side).stream().map(PeerId::value).collect(joining(", "))));
+        why + ", and the other registered peers go on");
+  }
+
+  /** Counts the registered peers whose link with this peer is not cut, this peer included. */
+  private int countHeard() {
+    return latest.registry().size() - cutOffFrom(latest.registry()).size();
   }
 
   /**
@@ -279,17 +308,21 @@ public final class PartitionJudge {
    * the others may have continued without it.
    */
   private boolean mayStillWrite() {
+    boolean isOutvoted = isMajority(countHeard()) && isMajority(side().size());
+    long graceMillis = Math.max(readOnlyAfterMillis, isOutvoted ? agreementMillis : 0);
     return latest.connectivity().inTouch()
-        && latest.nowMillis() - onMajoritySideAtMillis < readOnlyAfterMillis;
+        && latest.nowMillis() - onMajoritySideAtMillis < graceMillis;
   }
 
   /**
    * Returns the members that the majority side has lost. If there are none, returns one member that
    * the cluster has long reported as unreachable, if any. Such a member answers heartbeats and
-   * nothing else, and the cluster admits nobody until that member is removed.
+   * nothing else, and the cluster admits nobody until that member is removed. An unsteady member
+   * goes first, because the cluster also reports the sound members that it does not reach.
    */
   private Set<PeerId> membersToRemove() {
-    if (!isOnMajoritySide() || latest.nowMillis() < noRemovalUntilMillis) {
+    boolean hasWorseLinks = side().contains(self) && !side.core().contains(self);
+    if (!isOnMajoritySide() || hasWorseLinks || latest.nowMillis() < noRemovalUntilMillis) {
       return Set.of();
     }
     long unchangedMillis = latest.nowMillis() - changedAtMillis;
@@ -297,10 +330,19 @@ public final class PartitionJudge {
     lost.removeIf(member -> latest.nowMillis() - lostAtMillis.get(member) < removeAfterMillis);
     lost.removeIf(member -> unchangedMillis < agreementMillis && !isUnheardBySide(member));
     if (lostAtMillis.isEmpty() && unchangedMillis >= CLUSTER_ONLY_LOSS_FACTOR * agreementMillis) {
-      latest.cluster().unreachable().stream().max(PeerId::compareTo).ifPresent(lost::add);
+      latest.cluster().unreachable().stream()
+          .max(PeerId::compareTo)
+          .map(last -> lastUnsteadyMember().orElse(last))
+          .ifPresent(lost::add);
     }
     lost.remove(self);
     return lost;
+  }
+
+  private Optional<PeerId> lastUnsteadyMember() {
+    return side.unsteady().stream()
+        .filter(latest.cluster().members()::contains)
+        .max(PeerId::compareTo);
   }
 
   /**
@@ -310,20 +352,20 @@ public final class PartitionJudge {
    */
   private boolean isLost(PeerId member) {
     return latest.registry().contains(member)
-        ? !side.contains(member)
+        ? !side().contains(member)
         : latest.cluster().unreachable().contains(member);
   }
 
   private boolean isUnheardBySide(PeerId peer) {
-    return side.stream().allMatch(one -> doesNotHear(one, peer));
+    return side().stream().allMatch(one -> latest.connectivity().doesNotHear(one, peer));
   }
 
   private boolean isOnMajoritySide() {
-    return latest.connectivity().inTouch() && belongsToSide() && isMajority(side.size());
+    return latest.connectivity().inTouch() && belongsToSide() && isMajority(side().size());
   }
 
   private boolean belongsToSide() {
-    return latest.registry().contains(self) ? side.contains(self) : cutOffFrom(side).isEmpty();
+    return latest.registry().contains(self) ? side().contains(self) : cutOffFrom(side()).isEmpty();
   }
 
   private boolean isMajority(int peers) {
@@ -337,12 +379,7 @@ public final class PartitionJudge {
     cutOff.removeIf(
         peer ->
             latest.connectivity().live().contains(peer)
-                && !doesNotHear(self, peer)
-                && !doesNotHear(peer, self));
+                && !latest.connectivity().isCut(self, peer));
     return cutOff;
-  }
-
-  private boolean doesNotHear(PeerId one, PeerId other) {
-    return latest.connectivity().unheard().getOrDefault(one, Set.of()).contains(other);
   }
 }

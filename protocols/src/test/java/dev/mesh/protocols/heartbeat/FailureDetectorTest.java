@@ -240,6 +240,17 @@ class FailureDetectorTest extends DetectorFixture {
   }
 
   @Test
+  void reportsGradesOnlyOnceAllPeersUnderstandThem() {
+    mesh(3);
+    answering.remove(peer(2));
+    run(5);
+    assertEquals(Map.of(), core.grades().get(peer(0)));
+    take(new Input.GradesAllowed(nowNanos));
+    run(1);
+    assertEquals(Map.of(peer(2), 1), core.grades().get(peer(0)));
+  }
+
+  @Test
   void refusesMessagesThatNoCorrectPeerSends() {
     mesh(3);
     Incarnation impossible = new Incarnation(1, Long.MAX_VALUE);
@@ -251,6 +262,12 @@ class FailureDetectorTest extends DetectorFixture {
             pong(new HealthUpdate(peer(2), impossible, Health.SUSPECT, peer(1))),
             pong(new HealthUpdate(peer(2), REFUTED, Health.UP, peer(1))),
             pong(new HealthUpdate(peer(2), FIRST, Health.SUSPECT, peer(2))),
+            new Heartbeat.Pong(
+                peer(1),
+                FIRST,
+                0,
+                List.of(),
+                List.of(new LinkReport(peer(1), 1, 1, Set.of(), true, Map.of(peer(2), 4)))),
             new Heartbeat.AskConfirmation(peer(1), FIRST, peer(1), FIRST),
             new Heartbeat.Confirmation(peer(1), FIRST, peer(2), impossible, true));
     for (Heartbeat message : refused) {

@@ -20,19 +20,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
  * Runs whole peers on one thread and from one seed: discovery, heartbeats, the partition judge and
  * a model of Pekko's cluster ({@link ClusterState}). Links are cut, also in one direction only, and
- * their connections stall ({@link StalledConnections}). Peers crash, pause, restart and are slow.
+ * their connections stall ({@link StalledConnections}). Links are also long, narrow or lossy
+ * ({@link BadLinks}). Peers crash, pause, restart and are slow.
  *
  * <p>The simulation checks these invariants every {@value #CHECK_INTERVAL_MILLIS} ms:
  *
  * <ul>
- *   <li>If there is a majority whose members all hear each other, such a majority may write within
+ *   <li>If there is a majority whose members all hear each other well, a majority may write within
  *       one heartbeat time-out.
  *   <li>The cluster does not remove a peer that hears all others.
+ *   <li>After {@link #protectSoundMajority}: while only the links change, one majority whose
+ *       members hear each other well never turns read-only, and none of its members is removed.
  *   <li>A peer does not keep replacing its actor system while nothing changes.
  * </ul>
  */
@@ -58,6 +62,7 @@ final class MajoritySimulation {
   private final EventQueue time = new EventQueue();
   private final Network<Sent> network;
   private final StalledConnections connections = new StalledConnections();
+  private final BadLinks badLinks;
   private final FoundedMesh founded;
   private final List<SimulatedPeer> peers = new ArrayList<>();
   private final Map<PeerId, SimulatedPeer> byId = new HashMap<>();
@@ -70,6 +75,13 @@ final class MajoritySimulation {
 
   private Truth truth;
   private List<Set<PeerId>> majorities = List.of();
+
+  /** The majorities without a cut link, sound or not. */
+  private List<Set<PeerId>> linkedMajorities = List.of();
+
+  /** The sound majorities that have come to no harm; empty unless they are protected. */
+  private final List<Set<PeerId>> unharmed = new ArrayList<>();
+
   private long truthSince;
   private long writableAt;
   private final Map<PeerId, Long> unwellAt = new HashMap<>();
@@ -80,6 +92,7 @@ final class MajoritySimulation {
     this.profile = profile;
     this.draws = new SeededRandom(seed);
     this.network = new Network<>(time, draws.fork(), this::receive);
+    this.badLinks = new BadLinks(time, new SeededRandom(-seed), network);
     for (int i = 0; i < founders + newcomers; i++) {
       SimulatedPeer peer = new SimulatedPeer(this, i);
       peers.add(peer);
@@ -161,7 +174,21 @@ final class MajoritySimulation {
     }
   }
 
+  void shape(PeerId from, PeerId to, Network.Shape shape) {
+    badLinks.setShape(from, to, shape);
+  }
+
+  void shapeBetween(Collection<PeerId> some, Collection<PeerId> others, Network.Shape shape) {
+    for (PeerId one : some) {
+      for (PeerId other : others) {
+        shape(one, other, shape);
+        shape(other, one, shape);
+      }
+    }
+  }
+
   void mend() {
+    badLinks.mend();
     network.heal();
     connections.onRepair(now());
   }
@@ -192,17 +219,27 @@ final class MajoritySimulation {
 
   // --- the invariants ---
 
+  /** Demands from now on that one of the majorities that stay sound comes to no harm. */
+  void protectSoundMajority() {
+    unharmed.addAll(majorities);
+  }
+
+  private void harm(PeerId peer, String how) {
+    boolean isLast = unharmed.removeIf(it -> it.contains(peer)) && unharmed.isEmpty();
+    assertFalse(isLast, () -> "the sound peer " + peer + " " + how + describe());
+  }
+
   private void check() {
     Truth latest = truth();
     if (!latest.equals(truth)) {
       truth = latest;
       truthSince = now();
       majorities = truth.majorities();
+      linkedMajorities = truth(this::isCut).majorities();
+      unharmed.retainAll(majorities);
       peers.forEach(peer -> replacedBefore.put(peer.id, peer.replaced));
     }
-    boolean writes =
-        majorities.stream().anyMatch(all -> all.stream().allMatch(it -> byId.get(it).mayWrite()));
-    if (majorities.isEmpty() || writes) {
+    if (majorities.isEmpty() || linkedMajorities.stream().anyMatch(this::mayAllWrite)) {
       writableAt = now();
     }
     long without = now() - Math.max(writableAt, truthSince);
@@ -211,9 +248,12 @@ final class MajoritySimulation {
       if (!truth.isHealthy(peer.id)) {
         unwellAt.put(peer.id, now());
       }
+      if (!peer.mayWrite()) {
+        harm(peer.id, "is read-only");
+      }
       int replaced = peer.replaced - replacedBefore.getOrDefault(peer.id, 0);
       assertTrue(
-          replaced <= MAX_REPLACED,
+          replaced <= MAX_REPLACED || hasBadLink(peer),
           () -> peer.id + " keeps replacing its actor system" + describe());
       trace = 31 * trace + peer.life + (peer.mayWrite() ? 1 : 0);
     }
@@ -221,14 +261,26 @@ final class MajoritySimulation {
     time.after(CHECK_INTERVAL_MILLIS, this::check);
   }
 
+  private boolean mayAllWrite(Set<PeerId> some) {
+    return some.stream().allMatch(it -> byId.get(it).mayWrite());
+  }
+
+  private boolean hasBadLink(SimulatedPeer peer) {
+    return peers.stream().anyMatch(other -> badLinks.isBad(peer.id, other.id));
+  }
+
   private Truth truth() {
+    return truth((one, other) -> isCut(one, other) || badLinks.isBad(one, other));
+  }
+
+  private Truth truth(BiPredicate<PeerId, PeerId> isBroken) {
     Set<PeerId> counted = new TreeSet<>(alive);
     counted.retainAll(registered);
     counted.removeIf(peer -> !byId.get(peer).running);
     Set<Set<PeerId>> cut = new HashSet<>();
     for (PeerId one : counted) {
       for (PeerId other : counted) {
-        if (!one.equals(other) && isCut(one, other)) {
+        if (!one.equals(other) && isBroken.test(one, other)) {
           cut.add(Truth.pair(one, other));
         }
       }
@@ -251,6 +303,7 @@ final class MajoritySimulation {
 
   void removes(SimulatedPeer by, Set<PeerId> members) {
     for (PeerId member : members) {
+      harm(member, "is removed by " + by.id);
       long well = now() - unwellAt.getOrDefault(member, 0L);
       boolean present =
           by.cluster().get().members().getOrDefault(member, 0L) == byId.get(member).life;
@@ -276,7 +329,7 @@ final class MajoritySimulation {
     }
   }
 
-  private String describe() {
+  String describe() {
     StringBuilder text = new StringBuilder(" at " + now() + " ms; " + truth);
     for (SimulatedPeer peer : peers) {
       text.append("\n  ").append(peer);
@@ -300,6 +353,10 @@ final class MajoritySimulation {
 
   StalledConnections connections() {
     return connections;
+  }
+
+  BadLinks badLinks() {
+    return badLinks;
   }
 
   SeededRandom draws() {
@@ -370,16 +427,24 @@ final class MajoritySimulation {
   }
 
   void send(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
-    network.send(from.id, to, new Sent(from.life, action, Channel.REMOTING));
+    send(from.id, to, new Sent(from.life, action, Channel.REMOTING));
   }
 
   /** Sends an internal message of Pekko's cluster. Such a message also reaches removed members. */
   void gossip(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
-    network.send(from.id, to, new Sent(from.life, action, Channel.CLUSTER));
+    send(from.id, to, new Sent(from.life, action, Channel.CLUSTER));
   }
 
   void probe(SimulatedPeer from, PeerId to, Consumer<SimulatedPeer> action) {
-    network.send(from.id, to, new Sent(from.life, action, Channel.LINK));
+    send(from.id, to, new Sent(from.life, action, Channel.LINK));
+  }
+
+  private void send(PeerId from, PeerId to, Sent sent) {
+    if (badLinks.isBad(from, to)) {
+      badLinks.send(from, to, sent.channel() == Channel.LINK, () -> receive(from, to, sent));
+    } else {
+      network.send(from, to, sent);
+    }
   }
 
   private void receive(PeerId from, PeerId to, Sent sent) {

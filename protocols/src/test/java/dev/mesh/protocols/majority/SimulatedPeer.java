@@ -88,8 +88,10 @@ final class SimulatedPeer {
     life++;
     running = true;
     mesh.connections().replaceAllOf(id);
+    mesh.badLinks().replaceAllOf(id);
     observed = Set.of();
     detector = new FailureDetector(id, life, mesh.profile().heartbeat());
+    handle(new FailureDetector.Input.GradesAllowed(nanos()));
     judge =
         new PartitionJudge(
             id,
@@ -200,6 +202,7 @@ final class SimulatedPeer {
         probe(it.to(), false);
       } else if (effect instanceof FailureDetector.Effect.Reconnect it) {
         mesh.connections().replace(id, it.to());
+        mesh.badLinks().replace(id, it.to());
       }
     }
     detector.checkInvariants();
@@ -249,6 +252,7 @@ final class SimulatedPeer {
                 new PartitionJudge.Connectivity(
                     detector.livePeers(),
                     detector.unheard(),
+                    detector.grades(),
                     detector.writable(),
                     detector.isInTouch(nanos())),
                 new PartitionJudge.ClusterMembers(members, unreachable())));
@@ -411,13 +415,14 @@ final class SimulatedPeer {
 
   @Override
   public String toString() {
-    return "%s life %d, %s; %s; cluster %s; unheard %s"
+    return "%s life %d, %s; %s; cluster %s; unheard %s; grades %s"
         .formatted(
             id,
             life,
             running ? judge.verdict() : "down",
             running ? discovery.status() : "",
             cluster,
-            running ? detector.unheard() : "");
+            running ? detector.unheard() : "",
+            running ? detector.grades() : "");
   }
 }

@@ -13,11 +13,11 @@ import java.util.TreeSet;
  *
  * @param alive the registered peers that are running, except for peers that are replacing their
  *     actor system
- * @param cut pairs of live peers whose link is cut, in one direction at least
+ * @param cut pairs of live peers whose link is cut, lossy or narrow, in one direction at least
  */
 record Truth(Set<PeerId> registered, Set<PeerId> alive, Set<Set<PeerId>> cut) {
 
-  /** Returns every majority of the registered peers whose members all hear each other. */
+  /** Returns every majority of the registered peers whose members all hear each other well. */
   List<Set<PeerId>> majorities() {
     List<PeerId> all = List.copyOf(alive);
     List<Set<PeerId>> majorities = new ArrayList<>();
@@ -39,7 +39,7 @@ record Truth(Set<PeerId> registered, Set<PeerId> alive, Set<Set<PeerId>> cut) {
     return cut.stream().noneMatch(peers::containsAll);
   }
 
-  /** Returns whether the peer runs and has working links with all live peers. */
+  /** Returns whether the peer runs and has sound links with all live peers. */
   boolean isHealthy(PeerId peer) {
     return alive.contains(peer) && cut.stream().noneMatch(pair -> pair.contains(peer));
   }

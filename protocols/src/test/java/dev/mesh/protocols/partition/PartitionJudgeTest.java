@@ -26,6 +26,8 @@ class PartitionJudgeTest {
   private PartitionJudge judge =
       new PartitionJudge(new PeerId("a"), READ_ONLY_AFTER_MILLIS, AGREEMENT_MILLIS, 0);
   private final Map<PeerId, Set<PeerId>> unheard = new HashMap<>();
+  private final Map<PeerId, Map<PeerId, Integer>> grades = new HashMap<>();
+  private Set<PeerId> writable = Set.of();
   private Set<PeerId> registry = peers("a", "b", "c");
   private Set<PeerId> live = peers("0", "a", "b", "c", "d", "e");
   private Set<PeerId> members = registry;
@@ -45,7 +47,7 @@ class PartitionJudgeTest {
         new Input(
             nowMillis,
             registry,
-            new Connectivity(live, unheard, Set.of(), inTouch),
+            new Connectivity(live, unheard, grades, writable, inTouch),
             new ClusterMembers(members, unreachable)));
   }
 
@@ -238,6 +240,72 @@ class PartitionJudgeTest {
       assertEquals(List.of(), at(now));
     }
     assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(10_001));
+  }
+
+  private void grade(String by, String other, int grade) {
+    Map<PeerId, Integer> next = new HashMap<>(grades.getOrDefault(new PeerId(by), Map.of()));
+    next.put(new PeerId(other), grade);
+    grades.put(new PeerId(by), next);
+  }
+
+  @Test
+  void removesTheUnsteadyMemberAndNotTheOneThatItCannotReach() {
+    writable = registry;
+    grade("a", "b", 3);
+    grade("c", "b", 3);
+    unreachable = peers("c");
+    for (long now = 1; now <= 10_000; now += 500) {
+      at(now);
+    }
+    assertEquals(List.of(new Effect.RemoveMembers(peers("b"))), at(10_001));
+  }
+
+  @Test
+  void leavesRemovalsToThePeersWithBetterLinks() {
+    writable = registry;
+    grade("a", "b", 1);
+    grade("a", "c", 1);
+    unreachable = peers("c");
+    at(1);
+    for (long now = 500; now <= 20_000; now += 500) {
+      assertEquals(List.of(), at(now));
+    }
+    assertEquals(Verdict.WRITABLE, judge.verdict());
+  }
+
+  @Test
+  void prefersASoundMajorityToALargerSetWithBadLinks() {
+    registry = peers("a", "b", "c", "d", "e");
+    writable = registry;
+    for (String sound : List.of("a", "b", "c")) {
+      grade(sound, "d", 1);
+      grade(sound, "e", 1);
+    }
+    unheard("a", "d", "e");
+    at(1);
+    assertEquals(peers("a", "b", "c"), judge.side());
+  }
+
+  @Test
+  void letsAnUnsteadyPeerInWhenTheMajorityNeedsIt() {
+    writable = peers("b", "c");
+    grade("b", "a", 3);
+    grade("c", "a", 3);
+    at(1);
+    assertReadOnly("the links of this peer lose packets");
+    unheard("b", "c");
+    at(2);
+    assertEquals(Verdict.WRITABLE, judge.verdict());
+  }
+
+  @Test
+  void keepsNobodyOutIfAllLinksAreBad() {
+    writable = peers("b", "c");
+    grade("a", "b", 3);
+    grade("a", "c", 3);
+    grade("b", "c", 2);
+    at(1);
+    assertEquals(Verdict.WRITABLE, judge.verdict());
   }
 
   @Test

@@ -28,6 +28,8 @@ final class TranscriptMesh {
   private final Map<PeerId, Set<PeerId>> clusters = new TreeMap<>();
   private final Set<Set<PeerId>> cutLinks = new HashSet<>();
 
+  private final Map<PeerId, Map<PeerId, Integer>> grades = new HashMap<>();
+
   /** The peers that have received no answer since their last pause. */
   private final Set<PeerId> outOfTouch = new HashSet<>();
 
@@ -45,6 +47,7 @@ final class TranscriptMesh {
         peers.forEach(peer -> clusters.put(peer, Set.copyOf(peers)));
       }
       case "cut" -> cutLinks.add(Set.copyOf(peers));
+      case "grade" -> grade(peers.get(0), peers.get(1), Integer.parseInt(words.get(3)));
       case "split" -> split(command.substring("split ".length()).split(" \\| "));
       case "mend" -> cutLinks.clear();
       case "pause" -> outOfTouch.addAll(peers);
@@ -60,6 +63,13 @@ final class TranscriptMesh {
         .filter(peer -> peer.getValue().verdict().writable())
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());
+  }
+
+  private void grade(PeerId by, PeerId other, int grade) {
+    Map<PeerId, Integer> next = new HashMap<>(grades.getOrDefault(by, Map.of()));
+    next.put(other, grade);
+    next.values().removeIf(it -> it == 0);
+    grades.put(by, next);
   }
 
   private void split(String[] sides) {
@@ -85,7 +95,11 @@ final class TranscriptMesh {
             nowMillis,
             judges.keySet(),
             new Connectivity(
-                judges.keySet(), reportsKnownTo(peer), writable(), !outOfTouch.contains(peer)),
+                judges.keySet(),
+                reportsKnownTo(peer),
+                grades,
+                writable(),
+                !outOfTouch.contains(peer)),
             new ClusterMembers(members, unreachable));
     for (Effect effect : judge.handle(input)) {
       if (effect instanceof Effect.VerdictChanged it) {

@@ -15,6 +15,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.clock.ClockAgreement;
 import dev.mesh.protocols.clock.ClockMessage;
 import dev.mesh.protocols.clock.MeshTime;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.heartbeat.FailureDetector;
@@ -160,6 +161,9 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private Behavior<Command> onUpdated(Updated updated) {
     if (updated.update() instanceof DirectoryChanged it) {
       registry = it.directory().peers().keySet();
+      if (it.directory().levels().current() >= Build.LEVEL_2) {
+        handle(new Input.GradesAllowed(System.nanoTime()));
+      }
       afterClockStep(clocks.updatePeers(registry, MeshClock.ownClocks()));
       if (registry.equals(Set.of(peer.id()))) {
         updateWatched(); // a lone peer is its own majority, and need not wait for the next tick
@@ -266,6 +270,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
         detector.observations(nowNanos),
         detector.livePeers(),
         detector.unheard(),
+        detector.grades(),
         detector.writable(),
         detector.isInTouch(nowNanos));
   }

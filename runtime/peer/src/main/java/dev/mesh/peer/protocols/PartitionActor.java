@@ -142,6 +142,7 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
                 new PartitionJudge.Connectivity(
                     healthReport.present(),
                     healthReport.unheard(),
+                    healthReport.grades(),
                     healthReport.writable(),
                     healthReport.inTouch()),
                 members.clusterMembers()));

@@ -17,6 +17,8 @@ import java.util.stream.Collectors;
  * @param observations details on the peers that this peer pings and on those that are suspected
  * @param present the registered peers that have neither stopped nor failed, this one included
  * @param unheard for each registered peer, the peers from which it reports hearing nothing
+ * @param grades for each registered peer, the grades of its links that lose packets or are
+ *     congested
  * @param writable the registered peers that report being allowed to write
  * @param inTouch false after this peer was paused (SIGSTOP, long GC), until a majority has answered
  *     this peer
@@ -26,17 +28,19 @@ public record HealthReport(
     List<PeerObservation> observations,
     Set<PeerId> present,
     Map<PeerId, Set<PeerId>> unheard,
+    Map<PeerId, Map<PeerId, Integer>> grades,
     Set<PeerId> writable,
     boolean inTouch) {
   /** The initial report, used until the failure detector starts. */
   public static final HealthReport NONE =
-      new HealthReport(Map.of(), List.of(), Set.of(), Map.of(), Set.of(), true);
+      new HealthReport(Map.of(), List.of(), Set.of(), Map.of(), Map.of(), Set.of(), true);
 
   public HealthReport {
     health = Map.copyOf(health);
     observations = List.copyOf(observations);
     present = Set.copyOf(present);
     unheard = Map.copyOf(unheard);
+    grades = Map.copyOf(grades);
     writable = Set.copyOf(writable);
   }
 
@@ -57,6 +61,7 @@ public record HealthReport(
     return health.equals(other.health)
         && present.equals(other.present)
         && unheard.equals(other.unheard)
+        && grades.equals(other.grades)
         && writable.equals(other.writable)
         && inTouch == other.inTouch;
   }

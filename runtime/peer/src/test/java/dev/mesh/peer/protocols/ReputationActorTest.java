@@ -73,6 +73,7 @@ class ReputationActorTest {
                 observation(B, Optional.empty())),
             Set.of(),
             Map.of(),
+            Map.of(),
             Set.of(),
             true));
     await().until(() -> state.reputations().getOrDefault(A, 0.0) > 0.8);

@@ -31,6 +31,7 @@ import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.HealthUpdate;
 import dev.mesh.protocols.heartbeat.Heartbeat;
 import dev.mesh.protocols.heartbeat.Incarnation;
+import dev.mesh.protocols.heartbeat.LinkReport;
 import dev.mesh.protocols.overlay.Candidate;
 import dev.mesh.protocols.overlay.OverlayMessage;
 import java.io.ByteArrayOutputStream;
@@ -62,12 +63,13 @@ class WireMessagesTest {
   private static final int ENVELOPE_BYTES = 17;
 
   /** The fields that are maps, and not records. */
-  private static final Set<String> MAPS = Set.of("opinions", "parts");
+  private static final Set<String> MAPS = Set.of("grades", "opinions", "parts");
 
   private static final PeerId A = new PeerId("a");
   private static final PeerId B = new PeerId("b");
   private static final Incarnation LIFE = new Incarnation(1_700_000_000_000L, 3);
   private static final HealthUpdate ACCUSED = new HealthUpdate(B, LIFE, Health.SUSPECT, A);
+  private static final LinkReport REPORT = new LinkReport(A, 7, 1, Set.of(B), true, Map.of(B, 2));
   private static final Candidate CANDIDATE = new Candidate(A, 7, "host:1", "zone");
   private static final FoundingSet AB = FoundingSet.of(List.of(A, B));
 
@@ -81,7 +83,7 @@ class WireMessagesTest {
         greeting(Optional.empty(), Optional.empty()),
         greeting(Optional.of(AB), Optional.of(FoundedMesh.by(AB))),
         new HeartbeatWire.Pinged(new Heartbeat.Ping(A, LIFE, 5, List.of(ACCUSED), List.of())),
-        new HeartbeatWire.Ponged(new Heartbeat.Pong(A, LIFE, 5, List.of(), List.of())),
+        new HeartbeatWire.Ponged(new Heartbeat.Pong(A, LIFE, 5, List.of(), List.of(REPORT))),
         new HeartbeatWire.Asked(new Heartbeat.AskConfirmation(A, LIFE, B, LIFE)),
         new HeartbeatWire.Confirmed(new Heartbeat.Confirmation(A, LIFE, B, LIFE, true)),
         ClockWire.of(new ClockMessage.Probe(A, -5)),
@@ -181,6 +183,27 @@ class WireMessagesTest {
     assertTrue(
         sizeOf(new GossipWire.Told(new GossipMessage.Updates(A, false, many, List.of())))
             <= many.stream().mapToInt(PeerFacts::weight).sum());
+  }
+
+  @Test
+  void readsALinkReportWithoutGrades() throws Exception {
+    WireMessage message =
+        new HeartbeatWire.Ponged(
+            new Heartbeat.Pong(
+                A,
+                LIFE,
+                5,
+                List.of(),
+                List.of(new LinkReport(A, 7, 1, Set.of(B), true, Map.of()))));
+    MeshSerializer serializer = (MeshSerializer) serialization().serializerFor(message.getClass());
+    byte[] bytes = serializer.toBinary(message);
+    CBORMapper cbor = new CBORMapper();
+    JsonNode tree = cbor.readTree(bytes, ENVELOPE_BYTES, bytes.length - ENVELOPE_BYTES);
+    ((ObjectNode) tree.at("/message/links/0")).remove("grades");
+    ByteArrayOutputStream old = new ByteArrayOutputStream();
+    old.write(bytes, 0, ENVELOPE_BYTES);
+    old.write(cbor.writeValueAsBytes(tree));
+    assertEquals(message, serializer.fromBinary(old.toByteArray(), serializer.manifest(message)));
   }
 
   @Test
