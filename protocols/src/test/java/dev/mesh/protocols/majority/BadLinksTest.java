@@ -89,18 +89,21 @@ class BadLinksTest {
           List<PeerId> others = new ArrayList<>(peers(0, count));
           PeerId bad = others.remove(draws.below(count));
           for (PeerId other : others) {
-            mesh.shape(bad, other, drawShape(draws));
-            mesh.shape(other, bad, drawShape(draws));
+            boolean isOutgoingBad = draws.chance(50);
+            mesh.shape(bad, other, drawShape(draws, isOutgoingBad || draws.chance(50)));
+            mesh.shape(other, bad, drawShape(draws, !isOutgoingBad || draws.chance(50)));
           }
           mesh.run(180_000);
         });
   }
 
-  private static Shape drawShape(SeededRandom draws) {
+  private static Shape drawShape(SeededRandom draws, boolean isBad) {
+    boolean isNarrow = isBad && draws.chance(40);
+    boolean isLossy = isBad && (!isNarrow || draws.chance(50));
     return new Shape(
         draws.between(0, 450),
-        draws.chance(30) ? draws.between(4_000, 16_000) : 0,
-        draws.chance(70) ? (int) draws.between(30, 60) : 0);
+        isNarrow ? draws.between(4_000, 16_000) : 0,
+        isLossy ? (int) draws.between(30, 60) : 0);
   }
 
   @Tag("long")
