@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.Quorum;
+import dev.mesh.protocols.leaders.LeaderPolicy;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.Collection;
 import java.util.Collections;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The registered peers and the Raft groups of a mesh, and which peers hold which group. Group 0
@@ -28,6 +30,7 @@ import java.util.TreeMap;
  * @param levels the feature level of the mesh, and the builds of the registered peers
  * @param ledgerReplicas the number of replicas of each task ledger, if the mesh has enough peers
  * @param discards the latest tasks that operators have taken out of ledgers, oldest first
+ * @param leaders where the leaders should be, and should not be
  */
 public record Directory(
     long version,
@@ -36,7 +39,8 @@ public record Directory(
     SortedMap<GroupId, GroupEntry> groups,
     FeatureLevels levels,
     int ledgerReplicas,
-    List<Discard> discards) {
+    List<Discard> discards,
+    LeaderPolicy leaders) {
   /** The directory before the mesh is founded. */
   public static final Directory EMPTY =
       new Directory(0, 0, Collections.emptySortedMap(), Collections.emptySortedMap());
@@ -45,9 +49,10 @@ public record Directory(
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     discards = List.copyOf(discards);
+    leaders = leaders.withPeers(peers.keySet(), drainedIn(peers));
   }
 
-  /** Creates a directory without discards. */
+  /** Creates a directory without discards and without a policy for leaders. */
   public Directory(
       long version,
       int slicedGroups,
@@ -55,7 +60,8 @@ public record Directory(
       SortedMap<GroupId, GroupEntry> groups,
       FeatureLevels levels,
       int ledgerReplicas) {
-    this(version, slicedGroups, peers, groups, levels, ledgerReplicas, List.of());
+    this(
+        version, slicedGroups, peers, groups, levels, ledgerReplicas, List.of(), LeaderPolicy.NONE);
   }
 
   /** Creates a directory whose ledgers have as many replicas as the other groups. */
@@ -100,7 +106,7 @@ public record Directory(
   public enum PeerStatus {
     /** The peer holds replicas and gets tasks. */
     ACTIVE,
-    /** The peer holds replicas but gets no new tasks. */
+    /** The peer holds replicas but gets no new tasks, and leads only if it must. */
     DRAINING,
     /**
      * The peer gets no new replicas or tasks. It is removed once other peers have taken over its
@@ -199,13 +205,26 @@ public record Directory(
       SortedMap<GroupId, GroupEntry> newGroups,
       FeatureLevels newLevels) {
     return new Directory(
-        version + 1, slicedGroups, newPeers, newGroups, newLevels, ledgerReplicas, discards);
+        version + 1,
+        slicedGroups,
+        newPeers,
+        newGroups,
+        newLevels,
+        ledgerReplicas,
+        discards,
+        leaders);
   }
 
   /** Returns the next version of this directory, with these discards. */
   public Directory next(List<Discard> newDiscards) {
     return new Directory(
-        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, newDiscards);
+        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, newDiscards, leaders);
+  }
+
+  /** Returns the next version of this directory, with this policy for leaders. */
+  public Directory next(LeaderPolicy policy) {
+    return new Directory(
+        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, discards, policy);
   }
 
   public List<Discard> discardsOf(GroupId ledger) {
@@ -255,7 +274,8 @@ public record Directory(
               isEmpty ? Membership.of(group.members().voters()) : members,
               group.membersIndex());
         });
-    return new Directory(version, slicedGroups, left, held, levels, ledgerReplicas, discards);
+    return new Directory(
+        version, slicedGroups, left, held, levels, ledgerReplicas, discards, leaders);
   }
 
   /**
@@ -295,6 +315,15 @@ public record Directory(
   public boolean takesTasks(PeerId peer) {
     PeerEntry registered = peers.get(peer);
     return registered == null || registered.state() == PeerStatus.ACTIVE;
+  }
+
+  /** Returns whether a peer is drained or leaving. */
+  public boolean isDrained(PeerId peer) {
+    return !takesTasks(peer);
+  }
+
+  private static Predicate<PeerId> drainedIn(Map<PeerId, PeerEntry> peers) {
+    return peer -> peers.get(peer).state() != PeerStatus.ACTIVE;
   }
 
   /** Returns the binary form. Equal directories have equal bytes. */

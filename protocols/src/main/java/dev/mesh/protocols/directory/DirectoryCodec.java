@@ -9,6 +9,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
+import dev.mesh.protocols.leaders.LeaderPolicy;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +19,8 @@ import java.util.TreeMap;
 /**
  * Reads and writes the binary form of a {@link Directory}: the format version (1 byte), the fields
  * in order, and for peers and groups a count followed by the entries in the order of their keys.
- * The feature levels, the replicas of a ledger and the discards come last, and are left out from
- * the end while they have their usual values.
+ * The feature levels, the replicas of a ledger, the discards and the policy for leaders come last,
+ * and are left out from the end while they have their usual values.
  */
 final class DirectoryCodec {
   private static final int FORMAT = 1;
@@ -38,7 +39,8 @@ final class DirectoryCodec {
     directory.peers().forEach((id, peer) -> write(id, peer, out));
     out.i32(directory.groups().size());
     directory.groups().forEach((id, group) -> write(id, group, out));
-    boolean hasDiscards = !directory.discards().isEmpty();
+    boolean hasPolicy = !directory.leaders().equals(LeaderPolicy.NONE);
+    boolean hasDiscards = hasPolicy || !directory.discards().isEmpty();
     boolean hasReplicas = hasDiscards || directory.ledgerReplicas() != ReplicaPlacement.FULL;
     if (hasReplicas || !directory.levels().equals(FeatureLevels.BASE)) {
       directory.levels().writeTo(out);
@@ -49,6 +51,9 @@ final class DirectoryCodec {
     if (hasDiscards) {
       out.i32(directory.discards().size());
       directory.discards().forEach(it -> it.writeTo(out));
+    }
+    if (hasPolicy) {
+      directory.leaders().writeTo(out);
     }
     return out.done();
   }
@@ -87,7 +92,8 @@ final class DirectoryCodec {
               groups(in),
               levels(in),
               ledgerReplicas(in),
-              discards(in));
+              discards(in),
+              in.hasMore() ? LeaderPolicy.readFrom(in) : LeaderPolicy.NONE);
       in.end();
       return directory;
     } catch (IllegalArgumentException e) {

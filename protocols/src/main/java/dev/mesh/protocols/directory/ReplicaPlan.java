@@ -38,8 +38,10 @@ import java.util.stream.Collectors;
  *       network.
  *   <li><b>Never lose the quorum</b> ({@code ifQuorumRemains}). After a step, a majority of the
  *       voters must be reachable and up to date.
- *   <li><b>A leader transfers the leadership</b> before its replica is removed ({@code shrink}). In
- *       the end, the first target peer leads the group.
+ *   <li><b>A leader transfers the leadership</b> before its replica is removed ({@code shrink}).
+ *   <li><b>Which peer should lead</b> ({@code step}): the {@link LeaderRanking} decides. A slow or
+ *       unsteady leader hands over before any other step. A doubtful peer takes over only from a
+ *       leader that must leave the group.
  * </ul>
  *
  * <p>Immutable.
@@ -56,7 +58,13 @@ public final class ReplicaPlan {
   private final Map<GroupId, List<PeerId>> ledgers;
   private final Set<PeerId> reachable;
   private final Set<PeerId> lost;
+  private final Set<PeerId> doubtful;
   private final int maxCopies;
+
+  /** Creates a plan for a mesh without doubtful peers. */
+  public ReplicaPlan(Directory directory, Set<PeerId> reachable, Set<PeerId> lost, int maxCopies) {
+    this(directory, reachable, lost, Set.of(), maxCopies);
+  }
 
   /**
    * Creates a plan for the current state of the mesh.
@@ -64,9 +72,15 @@ public final class ReplicaPlan {
    * @param reachable the peers that can be reached now
    * @param lost the registered peers that have been unreachable for a long time. Group members that
    *     are not registered count as lost, too
+   * @param doubtful the peers whose latest round trips were long
    * @param maxCopies the number of groups that may be copied at the same time, 1 or more
    */
-  public ReplicaPlan(Directory directory, Set<PeerId> reachable, Set<PeerId> lost, int maxCopies) {
+  public ReplicaPlan(
+      Directory directory,
+      Set<PeerId> reachable,
+      Set<PeerId> lost,
+      Set<PeerId> doubtful,
+      int maxCopies) {
     if (maxCopies < 1) {
       throw new IllegalArgumentException(
           "a replica plan allows %d copies at a time; allow 1 or more".formatted(maxCopies));
@@ -77,6 +91,7 @@ public final class ReplicaPlan {
             .filter(directory.peers().keySet()::contains)
             .collect(Collectors.toUnmodifiableSet());
     this.lost = Set.copyOf(lost);
+    this.doubtful = Set.copyOf(doubtful);
     this.maxCopies = maxCopies;
     SortedMap<PeerId, String> present = directory.ringZones();
     SortedMap<PeerId, String> missing = new TreeMap<>(present);
@@ -88,7 +103,7 @@ public final class ReplicaPlan {
   }
 
   /**
-   * Returns the peers that should hold {@code group}; the first one should lead it. Witnesses
+   * Returns the peers that should hold {@code group}, in the order of the placement. Witnesses
    * ({@link Directory#WITNESS_ZONE}) come after the other peers. If there are too few other peers,
    * lost peers fill the remaining places, current voters first.
    */
@@ -104,6 +119,11 @@ public final class ReplicaPlan {
         .limit(count - target.size())
         .forEach(target::add);
     return target;
+  }
+
+  /** Returns the peers that should take a group over from its leader, best first. */
+  public List<PeerId> successorsOf(PeerId leader, GroupId group) {
+    return new LeaderRanking(directory, group).successorsOf(leader, targetReplicas(group));
   }
 
   private List<PeerId> onRing(GroupId group, int count) {
@@ -180,6 +200,26 @@ public final class ReplicaPlan {
     if (!status.configuration().committed() || target.isEmpty()) {
       return Optional.empty();
     }
+    LeaderRanking ranking = new LeaderRanking(directory, status.group());
+    PeerId leader = status.replica();
+    Membership members = status.members();
+    if (members.learners().isEmpty() && Set.copyOf(members.voters()).equals(Set.copyOf(target))) {
+      return transferLeadership(status, trusted(ranking.successorsOf(leader, target)));
+    }
+    Optional<ReplicaStep> toBetter =
+        transferLeadership(status, trusted(ranking.betterThan(leader, target)));
+    if (toBetter.isPresent() && ranking.of(leader) == LeaderRanking.Rank.AVOIDED) {
+      return toBetter;
+    }
+    // A new leader would begin a copy again.
+    return changeMembers(status, target).or(() -> toBetter.filter(any -> !isCopying(status)));
+  }
+
+  private List<PeerId> trusted(List<PeerId> peers) {
+    return peers.stream().filter(peer -> !doubtful.contains(peer)).toList();
+  }
+
+  private Optional<ReplicaStep> changeMembers(GroupStatus status, List<PeerId> target) {
     Membership members = status.members();
     Optional<PeerId> unwantedLearner =
         members.learners().stream().filter(learner -> !target.contains(learner)).findFirst();
@@ -196,20 +236,7 @@ public final class ReplicaPlan {
           .<ReplicaStep>map(ReplicaStep.AddLearner::new)
           .or(() -> shrink(status, target, this::isLeaving));
     }
-    return members.voters().size() > target.size()
-        ? shrink(status, target, voter -> !target.contains(voter))
-        : transferLeadership(status, preferredLeaders(status, target));
-  }
-
-  /**
-   * Returns the peers that should lead: usually only the first target peer that is not a witness.
-   * If the current leader is a witness, returns all target peers that are not witnesses.
-   */
-  private List<PeerId> preferredLeaders(GroupStatus status, List<PeerId> target) {
-    return target.stream()
-        .filter(peer -> !isWitness(peer))
-        .limit(isWitness(status.replica()) ? target.size() : 1)
-        .toList();
+    return shrink(status, target, voter -> !target.contains(voter));
   }
 
   private boolean isWitness(PeerId peer) {
@@ -254,6 +281,7 @@ public final class ReplicaPlan {
    */
   private Optional<ReplicaStep> shrink(
       GroupStatus status, List<PeerId> target, Predicate<PeerId> isSurplus) {
+    List<PeerId> ranked = new LeaderRanking(directory, status.group()).sorted(target);
     return status.members().voters().stream()
         .filter(isSurplus)
         .min(
@@ -262,18 +290,19 @@ public final class ReplicaPlan {
         .flatMap(
             voter ->
                 voter.equals(status.replica())
-                    ? transferLeadership(status, target)
+                    ? transferLeadership(status, trusted(ranked))
+                        .or(() -> transferLeadership(status, ranked))
                     : ifQuorumRemains(new ReplicaStep.RemoveVoter(voter), status));
   }
 
   /**
-   * Transfers the leadership to the first candidate that is reachable, has caught up and is not the
-   * current leader.
+   * Transfers the leadership to the first voter among the candidates that is reachable, has caught
+   * up and is not the current leader.
    */
   private Optional<ReplicaStep> transferLeadership(GroupStatus status, List<PeerId> candidates) {
     return candidates.stream()
         .filter(peer -> status.isCaughtUp(peer) && reachable.contains(peer))
-        .filter(peer -> !peer.equals(status.replica()))
+        .filter(peer -> status.members().isVoter(peer) && !peer.equals(status.replica()))
         .findFirst()
         .map(ReplicaStep.TransferLeadership::new);
   }

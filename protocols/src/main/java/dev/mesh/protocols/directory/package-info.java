@@ -6,7 +6,8 @@
  *   <li>{@link dev.mesh.protocols.directory.Directory} is the registry of peers and groups that
  *       group 0 replicates.
  *   <li>{@link dev.mesh.protocols.directory.ReplicaPlacement} says where replicas should be, and
- *       {@link dev.mesh.protocols.directory.ReplicaPlan} moves them there step by step.
+ *       {@link dev.mesh.protocols.directory.ReplicaPlan} moves them there step by step. {@code
+ *       LeaderRanking} says which of them should lead.
  *   <li>{@link dev.mesh.protocols.directory.Diagnosis}, {@link
  *       dev.mesh.protocols.directory.DecommissionProgress} and {@link
  *       dev.mesh.protocols.directory.ForgetImpact} answer an operator's questions: what is wrong,

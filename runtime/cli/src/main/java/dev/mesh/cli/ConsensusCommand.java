@@ -2,15 +2,19 @@ package dev.mesh.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.client.Urls;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -19,11 +23,11 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "consensus",
     mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "(transfer | add | remove | evidence)",
+    synopsisSubcommandLabel = "(leaders | transfer | unpin | prefer | add | remove | evidence)",
     description = {
       "Change the members or the leader of a Raft group. 'mesh status' lists the Raft groups.",
-      "The mesh keeps moving replicas and leaders to where its hash ring assigns them, so it will"
-          + " undo a change that contradicts the ring."
+      "A choice of leaders lasts. The mesh keeps moving replicas to where its hash ring assigns them,"
+          + " so it will undo a change of members that contradicts the ring."
     })
 final class ConsensusCommand implements Runnable {
   private static final String GROUP =
@@ -35,18 +39,74 @@ final class ConsensusCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "name an action: transfer, add, remove or evidence");
+        spec.commandLine(),
+        "name an action: leaders, transfer, unpin, prefer, add, remove or evidence");
   }
 
   @Command(
       name = "transfer",
       mixinStandardHelpOptions = true,
-      description = "Transfer a Raft group's leadership to another of its voters.")
+      description = "Make a voter the leader of a Raft group, and pin the group to that voter.")
   int transfer(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
       @Parameters(paramLabel = "PEER", description = PEER) String peer) {
     return change(mesh, group, "transfer", "to", peer);
+  }
+
+  @Command(
+      name = "unpin",
+      mixinStandardHelpOptions = true,
+      description = "Undo a transfer: let the mesh choose the leader of a Raft group again.")
+  void unpin(
+      @Mixin ClientOptions mesh,
+      @Parameters(paramLabel = "GROUP", description = GROUP) String group) {
+    mesh.printMessage(mesh.client().delete("/v1/consensus/" + Urls.encode(group) + "/transfer"));
+  }
+
+  @Command(
+      name = "prefer",
+      mixinStandardHelpOptions = true,
+      description = "Prefer the peers of a zone as the leaders of all Raft groups.")
+  void prefer(
+      @Mixin ClientOptions mesh,
+      @Parameters(
+              paramLabel = "ZONE",
+              arity = "0..1",
+              description = "The zone, as in 'mesh up --zone'.")
+          String zone,
+      @Option(names = "--undo", description = "Prefer no zone.") boolean undo) {
+    if (undo == (zone != null)) {
+      throw CliException.wrongUsage("give either a zone or --undo");
+    }
+    String path = "/v1/consensus/leaders/zone";
+    mesh.printMessage(
+        undo
+            ? mesh.client().delete(path)
+            : mesh.client().put(path, Console.MAPPER.createObjectNode().put("zone", zone)));
+  }
+
+  @Command(
+      name = "leaders",
+      mixinStandardHelpOptions = true,
+      description =
+          "Show the preferred zone, the pinned Raft groups, and the peers that leaders avoid.")
+  void leaders(@Mixin ClientOptions mesh) {
+    JsonNode policy = mesh.client().get("/v1/consensus/leaders");
+    List<String> lines = new ArrayList<>();
+    lines.add("preferred zone: " + policy.path("preferredZone").asText("none"));
+    for (JsonNode pin : policy.path("pinned")) {
+      lines.add(
+          "pinned: Raft group %s to %s%s"
+              .formatted(
+                  pin.path("group").asText(),
+                  pin.path("peer").asText(),
+                  pin.path("suspended").asBoolean()
+                      ? " (suspended while that peer is avoided)"
+                      : ""));
+    }
+    policy.path("avoided").forEach(it -> lines.add("avoided: " + it.path("message").asText()));
+    mesh.print(policy, String.join("\n", lines));
   }
 
   @Command(

@@ -13,7 +13,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     mixinStandardHelpOptions = true,
-    description = "Keep new tasks away from a peer. It still finishes the tasks that it has.")
+    description =
+        "Keep new tasks and leaders away from a peer. It still finishes the tasks that it has.")
 final class DrainCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 

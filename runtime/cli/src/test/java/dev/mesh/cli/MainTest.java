@@ -181,6 +181,28 @@ class MainTest extends CommandTest {
   }
 
   @Test
+  void showsAndUndoesChoicesOfLeaders() throws Exception {
+    assertEquals(0, execute("consensus", "leaders", "--mesh", peer.url()));
+    assertEquals(
+        """
+        preferred zone: east
+        pinned: Raft group 3 to a
+        pinned: Raft group 4 to b (suspended while that peer is avoided)
+        avoided: b is slow
+        """,
+        printed());
+    assertEquals(0, execute("consensus", "unpin", "--mesh", peer.url(), "3"));
+    assertEquals("unpinned 3\n", printed());
+    assertEquals(0, execute("consensus", "prefer", "--mesh", peer.url(), "west"));
+    assertEquals("prefers west\n", printed());
+    assertEquals(0, execute("consensus", "prefer", "--mesh", peer.url(), "--undo"));
+    assertEquals("prefers nothing\n", printed());
+    assertEquals(2, execute("consensus", "prefer", "--mesh", peer.url()));
+    assertEquals(2, execute("consensus", "prefer", "--mesh", peer.url(), "--undo", "west"));
+    assertEquals(2, execute("consensus", "prefer", "--mesh", peer.url(), ""));
+  }
+
+  @Test
   void changesTheMembersOfGroups() throws Exception {
     assertEquals(0, consensus("add", "3", "d"));
     assertEquals("d in 3: voter\n", printed());

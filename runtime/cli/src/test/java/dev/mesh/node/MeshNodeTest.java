@@ -131,6 +131,12 @@ class MeshNodeTest {
     await()
         .pollInterval(Duration.ofMillis(10))
         .until(() -> groups(consensus).get(1).leader(), Optional.of(follower)::equals);
+    assertEquals(
+        List.of(new ConsensusApi.Pin(group.id(), follower, false)),
+        consensus.leaders().toCompletableFuture().join().pinned());
+    peer.optimize().orElseThrow().toCompletableFuture().join();
+    assertEquals(Optional.of(follower), groups(consensus).get(1).leader());
+    consensus.unpin(group.id()).toCompletableFuture().join();
     TestNode.assertHas(
         "Raft group 1 moves from " + follower,
         peer.optimize().orElseThrow().toCompletableFuture().join());

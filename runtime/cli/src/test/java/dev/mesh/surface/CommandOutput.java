@@ -108,6 +108,9 @@ final class CommandOutput {
     print("forget", "a" + samples);
     Stream.of("transfer", "add", "remove").forEach(it -> print("consensus " + it, "0 a" + samples));
     print("consensus evidence", samples);
+    print("consensus leaders", samples);
+    print("consensus unpin", "0" + samples);
+    print("consensus prefer", "east" + samples);
     print("token add", "c" + peer);
     print("token list", peer);
     print("token revoke", "c" + peer);

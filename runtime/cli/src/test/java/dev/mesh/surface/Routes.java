@@ -354,6 +354,10 @@ final class Routes {
     samples.ok("POST /v1/consensus/{group=0}/members", "{'add':'a'}");
     samples.ok("POST /v1/consensus/{group=0}/members", "{'remove':'a'}");
     samples.ok("POST /v1/consensus/{group=0}/transfer", "{'to':'a'}");
+    both("DELETE /v1/consensus/{group=0}/transfer");
+    both("GET /v1/consensus/leaders");
+    samples.ok("PUT /v1/consensus/leaders/zone", "{'zone':'east'}");
+    both("DELETE /v1/consensus/leaders/zone");
     peer.call("POST /v1/tokens").json("{'name':'n','role':'read'}").expect(201);
     peer.ok("GET /v1/tokens");
     peer.ok("DELETE /v1/tokens/{name=n}");

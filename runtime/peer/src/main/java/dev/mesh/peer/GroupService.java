@@ -240,6 +240,7 @@ final class GroupService {
         this::canBalance,
         this::directoryToBalance,
         this::clusterMembers,
+        state::doubtful,
         this::heldMembers,
         admin,
         this::propose,

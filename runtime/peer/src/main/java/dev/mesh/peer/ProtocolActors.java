@@ -7,6 +7,7 @@ import dev.mesh.peer.join.JoinActor;
 import dev.mesh.peer.join.JoinCheck;
 import dev.mesh.peer.operations.HandlerActor;
 import dev.mesh.peer.operations.PeerHealthActor;
+import dev.mesh.peer.operations.RoundTripActor;
 import dev.mesh.peer.protocols.CloneCheckActor;
 import dev.mesh.peer.protocols.DiscoveryActor;
 import dev.mesh.peer.protocols.GossipActor;
@@ -88,6 +89,10 @@ final class ProtocolActors {
     guardian.spawn(
         restarting(HeartbeatActor.create(peer, recorder, onFailure)),
         PeerActor.HEARTBEAT.path(),
+        HeartbeatActor.dispatcher());
+    guardian.spawn(
+        restarting(RoundTripActor.create(peer)),
+        PeerActor.ROUND_TRIPS.path(),
         HeartbeatActor.dispatcher());
     guardian.spawn(
         restarting(PeerHealthActor.create(peer.state(), store, keys, shards, stalls)),

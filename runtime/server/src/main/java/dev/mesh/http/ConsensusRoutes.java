@@ -14,6 +14,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.json.PbftJson;
 import dev.mesh.http.route.Route;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,8 @@ import java.util.function.BiFunction;
  * their members and leaders.
  */
 final class ConsensusRoutes {
+  private static final int MAX_ZONE_LENGTH = 255;
+
   private final MeshApi mesh;
 
   ConsensusRoutes(MeshApi mesh) {
@@ -38,7 +41,32 @@ final class ConsensusRoutes {
             "/v1/consensus/evidence",
             Route.atOnce(call -> JsonResponses.ok(PbftJson.write(groups().evidence())))),
         change("/v1/consensus/{group}/members", this::changeMembers),
-        change("/v1/consensus/{group}/transfer", this::transfer));
+        change("/v1/consensus/{group}/transfer", this::transfer),
+        Route.delete(
+                "/v1/consensus/{group}/transfer",
+                call -> groups().unpin(call.path("group")).thenApply(ConsensusRoutes::message))
+            .needing(Role.ADMIN),
+        Route.get(
+            "/v1/consensus/leaders", call -> groups().leaders().thenApply(ConsensusRoutes::write)),
+        Route.put("/v1/consensus/leaders/zone", call -> prefer(Optional.of(zone(call.json()))))
+            .needing(Role.ADMIN),
+        Route.delete("/v1/consensus/leaders/zone", call -> prefer(Optional.empty()))
+            .needing(Role.ADMIN));
+  }
+
+  private CompletionStage<Response> prefer(Optional<String> zone) {
+    return groups().preferZone(zone).thenApply(ConsensusRoutes::message);
+  }
+
+  private static String zone(JsonNode body) {
+    Json.refuseUnknownFields("a preferred zone", body, Set.of("zone"));
+    String zone = body.path("zone").textValue();
+    if (zone == null || zone.isEmpty() || zone.length() > MAX_ZONE_LENGTH) {
+      throw Problem.invalid(
+          "the body must be {\"zone\":\"ZONE\"}, with 1 to %d characters"
+              .formatted(MAX_ZONE_LENGTH));
+    }
+    return zone;
   }
 
   private static Route change(
@@ -112,6 +140,32 @@ final class ConsensusRoutes {
 
   private static void put(ObjectNode json, String field, OptionalLong value) {
     value.ifPresent(known -> json.put(field, known));
+  }
+
+  private static Response write(ConsensusApi.Leaders leaders) {
+    ObjectNode json = JsonResponses.object();
+    leaders.preferredZone().ifPresent(zone -> json.put("preferredZone", zone));
+    ArrayNode pinned = json.putArray("pinned");
+    for (ConsensusApi.Pin pin : leaders.pinned()) {
+      pinned
+          .addObject()
+          .put("group", pin.group())
+          .put("peer", pin.peer())
+          .put("suspended", pin.suspended());
+    }
+    ArrayNode avoided = json.putArray("avoided");
+    for (ConsensusApi.Avoided it : leaders.avoided()) {
+      avoided
+          .addObject()
+          .put("peer", it.peer())
+          .put("reason", it.reason())
+          .put("message", it.message());
+    }
+    return JsonResponses.json(200, json);
+  }
+
+  private static Response message(String text) {
+    return JsonResponses.json(200, JsonResponses.object().put("message", text));
   }
 
   private static Response write(ConsensusApi.Change change) {

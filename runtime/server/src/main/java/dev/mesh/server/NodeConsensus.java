@@ -9,13 +9,18 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.memory.Change;
 import dev.mesh.peer.operations.MajorityRecovery;
 import dev.mesh.peer.operations.OperatorServices;
+import dev.mesh.peer.status.LeaderWarnings;
 import dev.mesh.peer.status.PbftOverview;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.ForgetImpact;
+import dev.mesh.protocols.leaders.LeaderPolicy;
+import dev.mesh.protocols.leaders.Weakness;
 import dev.mesh.protocols.pbft.PbftStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -103,7 +108,62 @@ final class NodeConsensus implements ConsensusApi {
 
   @Override
   public CompletionStage<Change> transfer(String group, String peer) {
-    return change(() -> operations.transfer(group, peer));
+    return answer(
+        () -> operations.transfer(group, peer),
+        done -> {
+          Change moved = change(done.change());
+          String duration =
+              done.pinFailure()
+                  .map(why -> "; the mesh may undo this: " + why)
+                  .orElse("; to let the mesh choose again: mesh consensus unpin " + moved.group());
+          return new Change(
+              moved.group(), moved.peer(), moved.outcome(), moved.message() + duration);
+        });
+  }
+
+  @Override
+  public CompletionStage<String> unpin(String group) {
+    return answer(
+        () -> operations.unpin(group), id -> "the mesh chooses the leader of " + id.describe());
+  }
+
+  @Override
+  public CompletionStage<String> preferZone(Optional<String> zone) {
+    return answer(
+        () -> operations.preferZone(zone),
+        done ->
+            zone.map("leaders prefer the zone '%s'"::formatted).orElse("leaders prefer no zone"));
+  }
+
+  @Override
+  public CompletionStage<Leaders> leaders() {
+    return operations.latestDirectory().thenApply(NodeConsensus::leaders);
+  }
+
+  private static Leaders leaders(Directory directory) {
+    LeaderPolicy policy = directory.leaders();
+    List<Pin> pins = new ArrayList<>();
+    policy
+        .pins()
+        .forEach(
+            (group, pin) ->
+                pins.add(
+                    new Pin(
+                        Integer.toString(group.value()),
+                        pin.peer().value(),
+                        policy.isSuspended(pin, directory::isDrained))));
+    List<Avoided> avoided = new ArrayList<>();
+    for (PeerId peer : directory.peers().keySet()) {
+      Weakness weakness = policy.avoided().get(peer);
+      if (weakness != null) {
+        avoided.add(
+            new Avoided(
+                peer.value(), text(weakness.kind()), LeaderWarnings.describe(peer, weakness)));
+      } else if (directory.isDrained(peer)) {
+        avoided.add(new Avoided(peer.value(), "drained", peer + " is drained or leaving"));
+      }
+    }
+    return new Leaders(policy.preferredZone(), pins, avoided);
   }
 
   @Override
@@ -181,7 +241,7 @@ final class NodeConsensus implements ConsensusApi {
           sentence.formatted("is a learner of")
               + " and its log has not caught up yet; run the command again to make it a voter";
       case REMOVED -> sentence.formatted("is no longer a member of") + MAY_MOVE_BACK;
-      case LEADER -> sentence.formatted("is becoming the leader of") + MAY_MOVE_BACK;
+      case LEADER -> sentence.formatted("is becoming the leader of");
       case UNCHANGED -> sentence.formatted("already had this role in");
     };
   }

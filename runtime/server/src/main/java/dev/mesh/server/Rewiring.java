@@ -8,6 +8,7 @@ import dev.mesh.peer.protocols.OverlayActor;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.ReplicaPlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,8 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
     mesh.system().eventStream().tell(new EventStream.Publish<>(new OverlayActor.Search()));
     return groups
         .overview()
-        .thenCompose(this::moveLeaders)
+        .thenCombine(groups.latestDirectory(), this::moveLeaders)
+        .thenCompose(moved -> moved)
         .thenApplyAsync(
             changes -> {
               List<PeerId> after = state().neighbours();
@@ -46,16 +48,17 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
             CompletableFuture.delayedExecutor(ANSWER_MILLIS, TimeUnit.MILLISECONDS));
   }
 
-  private CompletionStage<List<String>> moveLeaders(List<GroupOverview> overviews) {
-    ReplicaPlan plan =
-        new ReplicaPlan(state().directory(), state().healthReport().present(), Set.of(), 1);
+  private CompletionStage<List<String>> moveLeaders(
+      List<GroupOverview> overviews, Directory directory) {
+    ReplicaPlan plan = new ReplicaPlan(directory, state().healthReport().present(), Set.of(), 1);
     List<String> changes = new ArrayList<>();
     CompletionStage<?> moved = CompletableFuture.completedStage(null);
     for (GroupOverview group : overviews) {
       Optional<PeerId> planned =
-          plan.targetReplicas(group.group()).stream()
-              .findFirst()
-              .filter(peer -> canTakeOver(group, peer));
+          group.leader().stream()
+              .flatMap(leader -> plan.successorsOf(leader, group.group()).stream())
+              .filter(peer -> canTakeOver(group, peer))
+              .findFirst();
       if (planned.isPresent()) {
         moved = moved.thenCompose(done -> move(group, planned.get())).thenAccept(changes::add);
       }
@@ -64,14 +67,13 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
   }
 
   private static boolean canTakeOver(GroupOverview group, PeerId peer) {
-    return group.leader().filter(leader -> !leader.equals(peer)).isPresent()
-        && group.members().stream()
-            .anyMatch(it -> it.peer().equals(peer) && it.voter() && it.reachable());
+    return group.members().stream()
+        .anyMatch(it -> it.peer().equals(peer) && it.voter() && it.reachable());
   }
 
   private CompletionStage<String> move(GroupOverview group, PeerId to) {
     return groups
-        .transfer(Integer.toString(group.group().value()), to.value())
+        .moveLeader(Integer.toString(group.group().value()), to)
         .handle(
             (done, failure) ->
                 failure == null

@@ -87,6 +87,25 @@ final class FakeConsensus implements ConsensusApi {
   }
 
   @Override
+  public CompletionStage<String> unpin(String group) {
+    return CompletableFuture.completedStage("unpinned " + group);
+  }
+
+  @Override
+  public CompletionStage<String> preferZone(Optional<String> zone) {
+    return CompletableFuture.completedStage("prefers " + zone.orElse("nothing"));
+  }
+
+  @Override
+  public CompletionStage<Leaders> leaders() {
+    return CompletableFuture.completedStage(
+        new Leaders(
+            Optional.of("east"),
+            List.of(new Pin("3", "a", false), new Pin("4", "b", true)),
+            List.of(new Avoided("b", "slow", "b is slow"))));
+  }
+
+  @Override
   public CompletionStage<Forgotten> forget(Set<String> peers) {
     if (peers.contains("a")) {
       throw new Problem(409, "conflict", "a still answers");

@@ -11,10 +11,13 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.FeatureLevels;
+import dev.mesh.protocols.leaders.LeaderPolicy;
+import dev.mesh.protocols.leaders.Weakness;
 import dev.mesh.protocols.raft.NumberedCommands;
 import dev.mesh.protocols.raft.log.Membership;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -39,7 +42,11 @@ public sealed interface DirectoryCommand {
 
   /** Returns the bytes to propose. Call this once for each command, and not for each attempt. */
   default Bytes toProposal() {
-    if (this instanceof Drain || this instanceof HoldLevel || this instanceof Leave) {
+    if (this instanceof Drain
+        || this instanceof HoldLevel
+        || this instanceof Leave
+        || this instanceof PinLeader
+        || this instanceof PreferZone) {
       NumberedCommands.Sender sender = new NumberedCommands.Sender(UUID.randomUUID().toString());
       return sender.wrap(sender.begin(), encode());
     }
@@ -209,6 +216,40 @@ public sealed interface DirectoryCommand {
     }
   }
 
+  /** A change of the {@link LeaderPolicy}. Refused below {@link Build#LEVEL_2}. */
+  sealed interface ForLeaders extends DirectoryCommand {}
+
+  /** Pins a group's leadership to a registered peer; without a peer, removes the pin. */
+  record PinLeader(GroupId group, Optional<PeerId> peer) implements ForLeaders {
+    static final int KIND = 13;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).i32(group.value()).text(peer.map(PeerId::value).orElse(""));
+    }
+  }
+
+  /** Prefers the zone of a registered peer for all leaders; without a zone, prefers none. */
+  record PreferZone(Optional<String> zone) implements ForLeaders {
+    static final int KIND = 14;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(zone.orElse(""));
+    }
+  }
+
+  /** Keeps leaders away from a registered peer; without a weakness, lets the peer lead again. */
+  record AvoidPeer(PeerId peer, Optional<Weakness> weakness) implements ForLeaders {
+    static final int KIND = 15;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      out.u8(KIND).text(peer.value()).u8(weakness.isPresent() ? 1 : 0);
+      weakness.ifPresent(it -> it.writeTo(out));
+    }
+  }
+
   /**
    * Decodes a command.
    *
@@ -247,8 +288,19 @@ public sealed interface DirectoryCommand {
               new FeatureLevels.Report(new PeerId(in.text()), Build.readFrom(in), in.i64()));
       case HoldLevel.KIND -> new HoldLevel(in.flag());
       case DiscardTask.KIND -> new DiscardTask(Discard.readFrom(in));
+      case PinLeader.KIND ->
+          new PinLeader(new GroupId(in.i32()), unlessEmpty(in.text()).map(PeerId::new));
+      case PreferZone.KIND -> new PreferZone(unlessEmpty(in.text()));
+      case AvoidPeer.KIND ->
+          new AvoidPeer(
+              new PeerId(in.text()),
+              in.flag() ? Optional.of(Weakness.readFrom(in)) : Optional.empty());
       default -> throw unknown("kind " + kind);
     };
+  }
+
+  private static Optional<String> unlessEmpty(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(text);
   }
 
   private static List<PeerId> peers(BinaryReader in) {

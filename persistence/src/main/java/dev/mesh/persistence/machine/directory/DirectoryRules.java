@@ -68,6 +68,8 @@ final class DirectoryRules {
       return put(now.levels().withHold(it.held(), now.peers().keySet()), now);
     } else if (command instanceof DirectoryCommand.DiscardTask it) {
       return discard(it.discard(), now);
+    } else if (command instanceof DirectoryCommand.ForLeaders it) {
+      return LeaderRules.apply(it, now);
     }
     throw new IllegalStateException("no rule for " + command);
   }
@@ -196,7 +198,7 @@ final class DirectoryRules {
     return put(peer, known.with(drain.drained() ? PeerStatus.DRAINING : PeerStatus.ACTIVE), now);
   }
 
-  private static Outcome unknownPeer(PeerId peer, Directory now) {
+  static Outcome unknownPeer(PeerId peer, Directory now) {
     return refused(now, "%s is not one of the peers %s".formatted(peer, now.peers().keySet()));
   }
 
@@ -272,7 +274,8 @@ final class DirectoryRules {
     } else if (change.index() <= known.membersIndex()) {
       return done(now);
     }
-    return put(change.group(), new GroupEntry(known.name(), change.members(), change.index()), now);
+    GroupEntry entry = new GroupEntry(known.name(), change.members(), change.index());
+    return LeaderRules.dropStalePin(change.group(), put(change.group(), entry, now).directory());
   }
 
   private static Outcome createGroup(DirectoryCommand.CreateGroup create, Directory now) {
@@ -335,12 +338,12 @@ final class DirectoryRules {
     return now.next(peers, groups, levels);
   }
 
-  private static Outcome done(Directory directory) {
+  static Outcome done(Directory directory) {
     return new Outcome(
         directory, new DirectoryAnswer(directory.version(), Optional.empty(), Optional.empty()));
   }
 
-  private static Outcome refused(Directory now, String why) {
+  static Outcome refused(Directory now, String why) {
     return new Outcome(now, new DirectoryAnswer(now.version(), Optional.empty(), Optional.of(why)));
   }
 }

@@ -5,11 +5,15 @@ import static dev.mesh.groups.calls.GroupChangeException.Reason.UNKNOWN;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -18,9 +22,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Shows operators the mesh's groups, and changes their members, from any peer. Changes are made as
  * asked, but the {@link ReplicaBalancer} later moves replicas to where the hash ring places them,
- * so a change that contradicts the ring does not last. Stages fail with {@link
- * GroupChangeException}, or with {@link dev.mesh.persistence.ReplicatedLogException} if no majority
- * answers. Thread-safe.
+ * so a change of members that contradicts the ring does not last. A choice of leaders lasts. Stages
+ * fail with {@link GroupChangeException}, or with {@link
+ * dev.mesh.persistence.ReplicatedLogException} if no majority answers. Thread-safe.
  */
 public final class GroupOperations {
   /** How long to wait for the status of a peer or replica. */
@@ -43,7 +47,15 @@ public final class GroupOperations {
   /** A change that was made. */
   public record Change(GroupId group, PeerId peer, Outcome outcome) {}
 
+  /**
+   * A transfer by hand that was made.
+   *
+   * @param pinFailure why the group was not pinned to the new leader; empty if it was
+   */
+  public record Transfer(Change change, Optional<String> pinFailure) {}
+
   private final Supplier<Directory> directory;
+  private final LeaderChoices choices;
   private final GroupInspector inspector;
   private final MembershipChanges changes;
 
@@ -53,6 +65,8 @@ public final class GroupOperations {
   public GroupOperations(
       ActorSystem<?> system, PeerRefs refs, GroupAdmin admin, Supplier<Directory> directory) {
     this.directory = directory;
+    this.choices =
+        new LeaderChoices(new DirectoryClient(ReplicatedLogExtension.get(system)), directory);
     this.inspector = new GroupInspector(system, refs, ANSWER_TIMEOUT);
     this.changes = new MembershipChanges(admin, system);
   }
@@ -82,9 +96,40 @@ public final class GroupOperations {
     return change(group, peerOf(peer), changes::remove);
   }
 
-  /** Makes a voter the group's leader. */
-  public CompletionStage<Change> transfer(String group, String peer) {
-    return change(group, peerOf(peer), changes::transfer);
+  /** Makes a voter the group's leader, and then pins the group to that voter. */
+  public CompletionStage<Transfer> transfer(String group, String peer) {
+    return moveLeader(group, peerOf(peer))
+        .thenCompose(
+            moved ->
+                choices
+                    .pin(moved.group(), Optional.of(moved.peer()))
+                    .handle(
+                        (done, failure) ->
+                            new Transfer(
+                                moved,
+                                Optional.ofNullable(failure)
+                                    .map(it -> Failures.unwrap(it).getMessage()))));
+  }
+
+  /** Makes a voter the group's leader, until the {@link ReplicaBalancer} chooses another. */
+  public CompletionStage<Change> moveLeader(String group, PeerId peer) {
+    return change(group, peer, changes::transfer);
+  }
+
+  /** Leaves the choice of a group's leader to the mesh again, and returns the group. */
+  public CompletionStage<GroupId> unpin(String group) {
+    GroupId id = groupOf(group);
+    return choices.pin(id, Optional.empty()).thenApply(done -> id);
+  }
+
+  /** Prefers a zone for the leaders of all groups; without a zone, prefers none. */
+  public CompletionStage<Void> preferZone(Optional<String> zone) {
+    return choices.prefer(zone);
+  }
+
+  /** Returns the latest directory; without a majority, the one that this peer knows. */
+  public CompletionStage<Directory> latestDirectory() {
+    return choices.read();
   }
 
   private CompletionStage<Change> change(

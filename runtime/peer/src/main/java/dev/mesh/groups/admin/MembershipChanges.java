@@ -5,6 +5,7 @@ import static dev.mesh.groups.calls.GroupChangeException.Reason.CONFLICT;
 import dev.mesh.groups.admin.GroupOperations.Outcome;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.groups.calls.GroupChangeException;
+import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
@@ -30,6 +31,9 @@ final class MembershipChanges {
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration CATCH_UP_INTERVAL = Duration.ofMillis(200);
+
+  /** The time in which a transfer of the balancer ends, with the default election time-out. */
+  private static final Duration OTHER_TRANSFER = Duration.ofMillis(1200);
 
   private final GroupAdmin admin;
   private final OpenCalls calls;
@@ -120,6 +124,7 @@ final class MembershipChanges {
             });
   }
 
+  /** Makes a voter the leader. Tries once more if another transfer or an election was faster. */
   CompletionStage<Outcome> transfer(GroupId group, PeerId peer) {
     return admin
         .status(group)
@@ -130,8 +135,24 @@ final class MembershipChanges {
               } else if (status.replica().equals(peer)) {
                 return completed(Outcome.UNCHANGED);
               }
-              return admin.transfer(group, peer).thenApply(done -> Outcome.LEADER);
+              return admin
+                  .transfer(group, peer)
+                  .exceptionallyCompose(failure -> transferAgain(status, peer, failure))
+                  .thenApply(done -> Outcome.LEADER);
             });
+  }
+
+  private CompletionStage<Void> transferAgain(GroupStatus before, PeerId peer, Throwable failure) {
+    if (!(Failures.unwrap(failure) instanceof GroupChangeException refusal)) {
+      return CompletableFuture.failedStage(failure);
+    }
+    return calls
+        .after(OTHER_TRANSFER, (why, uncertain) -> refusal, () -> admin.status(before.group()))
+        .thenCompose(
+            now ->
+                now.replica().equals(before.replica())
+                    ? CompletableFuture.failedStage(refusal)
+                    : admin.transfer(before.group(), peer));
   }
 
   /** Returns the group's status; fails while another change of its members is under way. */

@@ -71,6 +71,15 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   private static final int TICKS_BETWEEN_QUIET_ROUNDS = 60;
 
   /**
+   * The ticks between two such rounds while a leader waits for its successor to catch up, or an
+   * avoided peer may win an election. A mesh with many groups waits one tick for every {@link
+   * #STATUSES_PER_TICK} groups, if that is longer.
+   */
+  private static final int TICKS_BETWEEN_WATCHFUL_ROUNDS = 3;
+
+  private static final int STATUSES_PER_TICK = 64;
+
+  /**
    * The pause after a round that has changed something, so that others can see the change. Also the
    * time between ticks while a new mesh has no directory.
    */
@@ -88,6 +97,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
       long directoryVersion,
       Set<PeerId> reachable,
       Set<PeerId> lost,
+      Set<PeerId> doubtful,
       Map<GroupId, Membership> held) {}
 
   private record Statuses(Map<GroupId, GroupStatus> statuses) implements Command {}
@@ -105,6 +115,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
    * @param directory the latest directory that this peer knows; {@link InitialDirectory} in a new
    *     mesh
    * @param members the cluster's members that are known peers of this mesh
+   * @param doubtful the peers that should get no further groups to lead
    * @param held the members of each group that has a replica here
    * @param propose proposes a command to group 0; its stages end within a bounded time
    * @param nowMillis a monotonic clock
@@ -114,6 +125,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
       BooleanSupplier isLeader,
       Supplier<Directory> directory,
       Supplier<Map<PeerId, ClusterMember>> members,
+      Supplier<Set<PeerId>> doubtful,
       Supplier<Map<GroupId, Membership>> held,
       GroupAdmin admin,
       Function<DirectoryCommand, CompletionStage<DirectoryAnswer>> propose,
@@ -129,7 +141,7 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   /** The view of the last round, if that round has found nothing to do. */
   private Optional<View> quietView = Optional.empty();
 
-  private int ticksSinceQuietRound;
+  private int ticksUntilRound;
   private boolean inRound;
   private boolean changed;
   private int stepsUnderWay;
@@ -183,15 +195,19 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
   }
 
   private boolean isRoundDue(Directory directory) {
-    ticksSinceQuietRound++;
-    return ticksSinceQuietRound >= TICKS_BETWEEN_QUIET_ROUNDS
+    ticksUntilRound--;
+    return ticksUntilRound <= 0
         || !quietView.equals(Optional.of(view(directory)))
         || !presence.registrations(directory).isEmpty();
   }
 
   private View view(Directory directory) {
     return new View(
-        directory.version(), presence.reachable(), presence.lost(), environment.held().get());
+        directory.version(),
+        presence.reachable(),
+        presence.lost(),
+        environment.doubtful().get(),
+        environment.held().get());
   }
 
   private void beginRound(Directory directory) {
@@ -226,7 +242,12 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
       return propose(records, CommandsDone::new);
     }
     ReplicaPlan plan =
-        new ReplicaPlan(directory, presence.reachable(), presence.lost(), settings.maxMoves());
+        new ReplicaPlan(
+            directory,
+            presence.reachable(),
+            presence.lost(),
+            environment.doubtful().get(),
+            settings.maxMoves());
     List<DirectoryCommand> removals =
         plan.removable(statuses).stream()
             .<DirectoryCommand>map(DirectoryCommand.Remove::new)
@@ -242,14 +263,29 @@ public final class ReplicaBalancer extends AbstractBehavior<ReplicaBalancer.Comm
     SortedMap<GroupId, ReplicaStep> steps = plan.steps(statuses, pauses.paused(nowMillis()));
     if (steps.isEmpty() && isQuiet(directory, statuses)) {
       quietView = Optional.of(view(directory));
-      ticksSinceQuietRound = 0;
+      ticksUntilRound = ticksOfRest(directory, statuses, plan);
     }
     steps.entrySet().removeIf(step -> mustWait(step.getValue(), statuses.get(step.getKey()), plan));
     if (steps.size() > 1 && steps.get(GroupId.META) instanceof ReplicaStep.TransferLeadership) {
-      steps.remove(GroupId.META); // group 0 cannot record other steps while its leader changes
+      // Group 0 cannot record other steps while its leader changes. A weak peer would take long
+      // for those steps, so it leaves them to its successor.
+      boolean isWeak = directory.leaders().avoided().containsKey(environment.self());
+      steps.keySet().removeIf(group -> group.equals(GroupId.META) != isWeak);
     }
     steps.forEach((group, step) -> take(step, statuses.get(group)));
     return steps.isEmpty() ? endRound() : this;
+  }
+
+  private int ticksOfRest(
+      Directory directory, Map<GroupId, GroupStatus> statuses, ReplicaPlan plan) {
+    boolean isWatchful =
+        !directory.leaders().avoided().isEmpty()
+            || statuses.values().stream()
+                .flatMap(it -> plan.successorsOf(it.replica(), it.group()).stream())
+                .anyMatch(presence.reachable()::contains);
+    return isWatchful
+        ? Math.max(TICKS_BETWEEN_WATCHFUL_ROUNDS, statuses.size() / STATUSES_PER_TICK)
+        : TICKS_BETWEEN_QUIET_ROUNDS;
   }
 
   /**

@@ -26,6 +26,8 @@ public enum PeerActor {
   HANDLERS("handlers"),
   /** Receives the messages for entities while their shards cannot move. */
   STAND_INS("stand-ins"),
+  /** Measures round trips, and collects those of the other peers. */
+  ROUND_TRIPS("round-trips"),
   /** Reports the health of this peer. */
   CONDITION("condition");
 

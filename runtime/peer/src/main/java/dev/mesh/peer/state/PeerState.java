@@ -50,6 +50,7 @@ public final class PeerState {
   private volatile PartitionJudged partition = PartitionJudged.NOT_JUDGED;
   private volatile HashTree<PeerFacts> facts = HashTree.empty();
   private volatile SortedFacts sortedFacts = new SortedFacts(facts, List.of());
+  private volatile Set<PeerId> doubtful = Set.of();
   private volatile List<PeerId> neighbours = List.of();
   private volatile ReputationsChanged reputations = ReputationsChanged.NONE;
 
@@ -78,6 +79,8 @@ public final class PeerState {
       facts = it.facts();
     } else if (update instanceof PeerUpdate.NeighboursChanged it) {
       neighbours = it.neighbours();
+    } else if (update instanceof PeerUpdate.DoubtsChanged it) {
+      doubtful = it.doubtful();
     } else if (update instanceof ReputationsChanged it) {
       reputations = it;
     } else {
@@ -187,6 +190,11 @@ public final class PeerState {
   /** Returns the same facts as {@link #facts}, in the hash tree that gossip uses. */
   public HashTree<PeerFacts> factsTree() {
     return facts;
+  }
+
+  /** Returns the peers that should get no further groups. Only voters of group 0 know them. */
+  public Set<PeerId> doubtful() {
+    return doubtful;
   }
 
   /** Returns this peer's neighbours in the overlay. */

@@ -87,6 +87,13 @@ public sealed interface PeerUpdate {
     }
   }
 
+  /** The peers that should get no further groups to lead, because of their latest round trips. */
+  record DoubtsChanged(Set<PeerId> doubtful) implements PeerUpdate {
+    public DoubtsChanged {
+      doubtful = Set.copyOf(doubtful);
+    }
+  }
+
   /** A replica of this peer has a new status. */
   record ReplicaChanged(GroupStatus status) implements PeerUpdate {}
 

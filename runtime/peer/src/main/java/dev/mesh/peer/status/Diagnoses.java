@@ -32,6 +32,7 @@ public final class Diagnoses {
         .thenApply(PbftOverview.of(system)::addTo)
         .thenApply(it -> it.with(List.copyOf(MeshClock.get(system).time().warnings().values())))
         .thenApply(it -> it.with(peer.shards().obstacle().stream().toList()))
+        .thenApply(it -> it.with(LeaderWarnings.of(peer.state().directory())))
         .thenCombine(peer.memory().usage(), Diagnoses::withFullGroups)
         .thenCombine(
             counts, (it, tasks) -> tasks.map(known -> FullKinds.addTo(it, known)).orElse(it));

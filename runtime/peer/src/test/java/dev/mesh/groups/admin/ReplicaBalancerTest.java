@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -60,6 +61,7 @@ class ReplicaBalancerTest {
   /** Added to the real clock. */
   private final AtomicLong clockOffsetMillis = new AtomicLong();
 
+  private volatile Set<PeerId> doubtful = Set.of();
   private Store store;
   private DirectoryMachine machine;
   private volatile Directory directory;
@@ -107,6 +109,7 @@ class ReplicaBalancerTest {
                 isLeader::get,
                 () -> directory,
                 this::observe,
+                () -> doubtful,
                 Map::of,
                 groups,
                 this::propose,

@@ -38,8 +38,17 @@ public interface ConsensusApi {
   /** Removes a voter or learner from a group. */
   CompletionStage<Change> remove(String group, String peer);
 
-  /** Transfers a group's leadership to another of its voters. */
+  /** Transfers a group's leadership to one of its voters, and pins the group to that voter. */
   CompletionStage<Change> transfer(String group, String peer);
+
+  /** Removes a group's pin, and returns a human-readable description of the result. */
+  CompletionStage<String> unpin(String group);
+
+  /** Prefers a zone for all leaders, or none, and returns a description of the result. */
+  CompletionStage<String> preferZone(Optional<String> zone);
+
+  /** Returns the facts that, besides the hash ring, decide which peers lead. */
+  CompletionStage<Leaders> leaders();
 
   /**
    * Removes peers that will never return, when a majority of the peers is lost. Fails if any of the
@@ -97,6 +106,28 @@ public interface ConsensusApi {
       OptionalLong match,
       OptionalLong applied,
       OptionalLong lag) {}
+
+  /** The operators' choices of leaders, and the peers that leaders avoid. */
+  record Leaders(Optional<String> preferredZone, List<Pin> pinned, List<Avoided> avoided) {
+    public Leaders {
+      pinned = List.copyOf(pinned);
+      avoided = List.copyOf(avoided);
+    }
+  }
+
+  /**
+   * A transfer by hand that lasts.
+   *
+   * @param suspended whether the peer was drained or became weak after the transfer
+   */
+  record Pin(String group, String peer, boolean suspended) {}
+
+  /**
+   * A peer that leads only if no other can.
+   *
+   * @param reason slow, unsteady, restarting or drained
+   */
+  record Avoided(String peer, String reason, String message) {}
 
   /**
    * The result of a change.
