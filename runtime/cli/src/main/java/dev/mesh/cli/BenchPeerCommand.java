@@ -116,7 +116,7 @@ final class BenchPeerCommand extends UpCommand {
       return request ->
           hasLockRole(Peer.get(mesh.system()).state())
               ? lockOnce(mesh, idle)
-              : mesh.session().thenApply(createsTheGroup -> BenchServer.FAILED);
+              : mesh.session().thenApply(createsTheGroup -> BenchServer.MOVED);
     }
     if (puts) {
       return puts(mesh);
@@ -152,7 +152,7 @@ final class BenchPeerCommand extends UpCommand {
     return command ->
         counter.isLeader()
             ? counter.propose(command).thenApply(answer -> (Long) BenchCounter.read(answer))
-            : CompletableFuture.failedStage(new IllegalStateException("another peer leads"));
+            : CompletableFuture.completedStage(BenchServer.MOVED);
   }
 
   private static BenchServer.Service puts(Mesh mesh) {

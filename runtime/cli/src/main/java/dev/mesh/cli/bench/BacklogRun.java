@@ -102,7 +102,7 @@ final class BacklogRun {
   /** Returns how many new tasks run in a second. They come from a peer that does not lead. */
   double rate() {
     int peer = (leader() + 1) % peers.size();
-    return mesh.run(() -> mesh.awaitPort(peer), OUTSTANDING, NEW_TASK_BYTES)
+    return mesh.run(List.of(mesh.awaitPort(peer)), OUTSTANDING, NEW_TASK_BYTES)
         .measure(WARM_UP, MEASURED, first -> {})
         .counted()
         .perSecond();
@@ -115,7 +115,7 @@ final class BacklogRun {
     long movedAt = start;
     int port = mesh.awaitBacklogPort(leader());
     int outstanding = Math.min(FILL_TASKS, FILL_BYTES / payloadBytes);
-    try (BenchClient load = new BenchClient(() -> port, outstanding, payloadBytes)) {
+    try (BenchClient load = new BenchClient(List.of(port), outstanding, payloadBytes)) {
       while (tasks < size) {
         Pause.millis(POLL_MILLIS);
         long more = load.take().operations();

@@ -59,8 +59,7 @@ public final class BenchLocksCommand implements Callable<Integer> {
     String role = follower ? "FOLLOWER" : "LEADER";
     try (BenchMesh mesh = new BenchMesh(false, "", "--locks", use, "--lock-role", role)) {
       mesh.start();
-      SteadyRun.Outcome outcome =
-          mesh.measure(() -> mesh.awaitPort(mesh.awaitServingPeer()), report);
+      SteadyRun.Outcome outcome = mesh.measure(mesh.awaitServingPorts(), report);
       print(outcome, report);
       return outcome.exitCode();
     }

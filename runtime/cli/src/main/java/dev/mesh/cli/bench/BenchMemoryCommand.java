@@ -2,6 +2,7 @@ package dev.mesh.cli.bench;
 
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,7 +51,7 @@ public final class BenchMemoryCommand implements Callable<Integer> {
     }
     try (BenchMesh mesh = new BenchMesh(secure, "", "--puts")) {
       mesh.start();
-      SteadyRun.Outcome outcome = mesh.measure(() -> mesh.awaitPort(0), report);
+      SteadyRun.Outcome outcome = mesh.measure(List.of(mesh.awaitPort(0)), report);
       report.print(outcome);
       return outcome.exitCode();
     }

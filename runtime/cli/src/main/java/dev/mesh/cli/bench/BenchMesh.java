@@ -29,7 +29,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 
 /**
@@ -132,10 +131,18 @@ final class BenchMesh implements AutoCloseable {
     return port(peer).getAsInt();
   }
 
-  /** Loads the {@link BenchServer} at a port, and prints the first seconds when they are over. */
-  SteadyRun.Outcome measure(IntSupplier port, BenchReport report) {
+  /** Returns the ports of all peers, beginning with a peer that carries out requests. */
+  List<Integer> awaitServingPorts() {
+    int first = awaitServingPeer();
+    return IntStream.range(0, mesh.size())
+        .mapToObj(i -> awaitPort((first + i) % mesh.size()))
+        .toList();
+  }
+
+  /** Loads one of these servers, and prints the first seconds when they are over. */
+  SteadyRun.Outcome measure(List<Integer> servers, BenchReport report) {
     BenchOptions options = report.options();
-    return run(port, options.outstanding, options.payload)
+    return run(servers, options.outstanding, options.payload)
         .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
   }
 
@@ -149,7 +156,7 @@ final class BenchMesh implements AutoCloseable {
     for (int peer = 0; peer < Math.min(all.size(), options.outstanding); peer++) {
       int port = all.get(peer);
       int share = (options.outstanding + all.size() - 1 - peer) / all.size();
-      loads.add(new BenchClient(() -> port, share, options.payload));
+      loads.add(new BenchClient(List.of(port), share, options.payload));
     }
     return new SteadyRun(
             new SpreadLoad(loads), new SteadyRun.Usage(mesh::processorTimes, this::syncs))
@@ -157,14 +164,14 @@ final class BenchMesh implements AutoCloseable {
         .measure(options.warmUp(MAX_WARM_UP), options.duration(), report::printFirst);
   }
 
-  /** Loads the {@link BenchServer} at a port until the peers are warm. */
-  void warmUp(IntSupplier port, int outstanding, BenchOptions options) {
-    run(port, outstanding, options.payload).warmUp(options.warmUp(MAX_WARM_UP));
+  /** Loads one of these servers until the peers are warm. */
+  void warmUp(List<Integer> servers, int outstanding, BenchOptions options) {
+    run(servers, outstanding, options.payload).warmUp(options.warmUp(MAX_WARM_UP));
   }
 
-  SteadyRun run(IntSupplier port, int outstanding, int payloadBytes) {
+  SteadyRun run(List<Integer> servers, int outstanding, int payloadBytes) {
     return new SteadyRun(
-        new BenchClient(port, outstanding, payloadBytes),
+        new BenchClient(servers, outstanding, payloadBytes),
         new SteadyRun.Usage(mesh::processorTimes, this::syncs));
   }
 

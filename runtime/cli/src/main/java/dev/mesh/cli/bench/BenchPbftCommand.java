@@ -129,7 +129,7 @@ public final class BenchPbftCommand implements Callable<Integer> {
             body -> counter.propose(body).thenApply(BenchCounter::read),
             () -> store.stats().syncs());
     if (failover) {
-      mesh.warmUp(server::port, options.outstanding, options);
+      mesh.warmUp(List.of(server.port()), options.outstanding, options);
       List<Long> millis =
           IntStream.range(0, KILLS).mapToObj(kill -> killPrimary(mesh, counter)).toList();
       print(millis, settings.viewChangeTimeout(), console);
@@ -137,7 +137,7 @@ public final class BenchPbftCommand implements Callable<Integer> {
     }
     String durability = "each request signed, checked at every replica, and on disk at 3 of 4";
     BenchReport report = new BenchReport(console, "pbft", false, options, durability);
-    SteadyRun.Outcome outcome = mesh.measure(server::port, report);
+    SteadyRun.Outcome outcome = mesh.measure(List.of(server.port()), report);
     report.print(outcome);
     return outcome.exitCode();
   }

@@ -63,13 +63,9 @@ public final class BenchRaftCommand implements Callable<Integer> {
   private int measure(BenchMesh mesh) {
     String durability = "fsync at a majority of " + BenchMesh.REPLICAS;
     BenchReport report = new BenchReport(Console.of(spec), "raft", false, options, durability);
-    SteadyRun.Outcome outcome = mesh.measure(() -> leaderPort(mesh), report);
+    SteadyRun.Outcome outcome = mesh.measure(mesh.awaitServingPorts(), report);
     report.print(outcome);
     return allApplied(outcome.counterBefore(), outcome.counted()) ? ExitCode.DONE : ExitCode.FAILED;
-  }
-
-  private static int leaderPort(BenchMesh mesh) {
-    return mesh.port(mesh.awaitServingPeer()).orElseThrow();
   }
 
   /** Checks that the state machine applied each acknowledged command exactly once. */
@@ -83,7 +79,7 @@ public final class BenchRaftCommand implements Callable<Integer> {
   }
 
   private int failover(BenchMesh mesh) {
-    mesh.warmUp(() -> leaderPort(mesh), FAILOVER_WARM_UP_OUTSTANDING, options);
+    mesh.warmUp(mesh.awaitServingPorts(), FAILOVER_WARM_UP_OUTSTANDING, options);
     List<Long> millis = new ArrayList<>();
     for (int kill = 0; kill < KILLS; kill++) {
       int leader = mesh.awaitServingPeer();

@@ -155,7 +155,7 @@ public final class BenchTasksCommand implements Callable<Integer> {
             Integer.toString(steps))) {
       mesh.start();
       SteadyRun.Outcome outcome =
-          isSpread() ? mesh.measureAll(report) : mesh.measure(() -> mesh.awaitPort(0), report);
+          isSpread() ? mesh.measureAll(report) : mesh.measure(List.of(mesh.awaitPort(0)), report);
       report.print(outcome);
       return outcome.exitCode();
     }

@@ -5,11 +5,6 @@ public interface BenchLoad extends AutoCloseable {
   /** Returns the measurements since the last call, or since the start, and resets them. */
   Counted take();
 
-  /** Returns the load that continues after errors, for example at a new leader. */
-  default BenchLoad recover() {
-    return this;
-  }
-
   @Override
   void close();
 }

@@ -26,6 +26,10 @@ import java.util.function.LongSupplier;
  */
 public final class BenchServer {
   public static final long FAILED = -1;
+
+  /** The answer of a peer that has done nothing, because the role to measure is at another peer. */
+  public static final long MOVED = -2;
+
   public static final long SYNCS = -1;
   public static final int REQUEST_HEADER = Integer.BYTES + Long.BYTES;
   public static final int ANSWER = 2 * Long.BYTES;
@@ -33,7 +37,7 @@ public final class BenchServer {
   /** Carries out a request. */
   @FunctionalInterface
   public interface Service {
-    /** Completes with a number above 0, or with {@link #FAILED}. */
+    /** Completes with a number above 0, {@link #FAILED} or {@link #MOVED}. */
     CompletionStage<Long> handle(Bytes body);
   }
 

@@ -12,11 +12,6 @@ public record SpreadLoad(List<BenchLoad> parts) implements BenchLoad {
   }
 
   @Override
-  public BenchLoad recover() {
-    return new SpreadLoad(parts.stream().map(BenchLoad::recover).toList());
-  }
-
-  @Override
   public void close() {
     parts.forEach(BenchLoad::close);
   }

@@ -54,7 +54,7 @@ public final class SteadyRun {
 
   private final Usage usage;
   private final Consumer<Duration> pause;
-  private BenchLoad load;
+  private final BenchLoad load;
   private boolean listsPeers;
 
   /** Takes over a load that has just started. Each run is used once, and closes its load. */
@@ -132,9 +132,6 @@ public final class SteadyRun {
   private Counted step(Duration duration, Trend trend) {
     pause.accept(duration);
     Counted counted = load.take();
-    if (counted.errors() > 0) {
-      load = load.recover();
-    }
     trend.add(counted);
     return counted;
   }
