@@ -12,17 +12,20 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.Directory.PeerStatus;
 import dev.mesh.protocols.directory.ReplicaPlacement;
 import dev.mesh.protocols.directory.Ring;
+import dev.mesh.protocols.leaders.Weakness;
 import dev.mesh.protocols.raft.log.Membership;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -172,6 +175,18 @@ class ReplicaBalancerTest {
             });
     List<String> calls = groups.calls();
     assertTrue(calls.get(calls.size() - 1).startsWith("group-0 to "), calls.toString());
+  }
+
+  @Test
+  void anAvoidedPeerHandsGroupZeroOverFirstAndADoubtfulOneGetsNothing() {
+    propose(new DirectoryCommand.FoundMesh(directory.startingAt(Build.LEVEL_2)));
+    propose(
+        new DirectoryCommand.AvoidPeer(A, Optional.of(new Weakness(Weakness.Kind.SLOW, 500, 1))));
+    doubtful = Set.of(B);
+    start();
+    await()
+        .until(() -> directory.groups().keySet().stream().map(groups::leader).allMatch(C::equals));
+    assertEquals("group-0 to c", groups.calls().get(0));
   }
 
   @Test
