@@ -322,6 +322,14 @@ public record Directory(
     return !takesTasks(peer);
   }
 
+  /**
+   * Returns whether leaders avoid a peer because it is drained. Below level 2 they do not, because
+   * the balancer of an older build would move them back.
+   */
+  public boolean isDrainedOfLeaders(PeerId peer) {
+    return isDrained(peer) && levels.current() >= Build.LEVEL_2;
+  }
+
   private static Predicate<PeerId> drainedIn(Map<PeerId, PeerEntry> peers) {
     return peer -> peers.get(peer).state() != PeerStatus.ACTIVE;
   }

@@ -32,7 +32,7 @@ record LeaderRanking(Directory directory, GroupId group) {
       return Rank.WITNESS;
     } else if (policy.avoided().containsKey(peer)) {
       return Rank.AVOIDED;
-    } else if (directory.isDrained(peer)) {
+    } else if (directory.isDrainedOfLeaders(peer)) {
       return Rank.DRAINED;
     }
     return zone.isPresent() && zone.equals(policy.preferredZone())

@@ -159,7 +159,7 @@ final class NodeConsensus implements ConsensusApi {
         avoided.add(
             new Avoided(
                 peer.value(), text(weakness.kind()), LeaderWarnings.describe(peer, weakness)));
-      } else if (directory.isDrained(peer)) {
+      } else if (directory.isDrainedOfLeaders(peer)) {
         avoided.add(new Avoided(peer.value(), "drained", peer + " is drained or leaving"));
       }
     }

@@ -15,6 +15,7 @@ import dev.mesh.protocols.raft.log.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -47,6 +48,11 @@ class MembershipChangesTest {
     final List<Membership> configurations = new ArrayList<>(List.of(Membership.of(List.of(A, B))));
     final List<PeerId> transfers = new ArrayList<>();
     boolean committed = true;
+    PeerId leader = A;
+
+    /** The leader after the next transfer, if that transfer is to be refused. */
+    Optional<PeerId> leaderAfterRefusal = Optional.empty();
+
     int requestsUntilCaughtUp = 3;
 
     Membership members() {
@@ -62,6 +68,12 @@ class MembershipChangesTest {
     @Override
     public CompletionStage<Void> transfer(GroupId group, PeerId to) {
       transfers.add(to);
+      if (leaderAfterRefusal.isPresent()) {
+        leader = leaderAfterRefusal.get();
+        leaderAfterRefusal = Optional.empty();
+        return CompletableFuture.failedStage(
+            new GroupChangeException(GroupChangeException.Reason.CONFLICT, "not now"));
+      }
       return CompletableFuture.completedStage(null);
     }
 
@@ -70,7 +82,8 @@ class MembershipChangesTest {
       boolean caughtUp = !members().learners().isEmpty() && --requestsUntilCaughtUp <= 0;
       Set<PeerId> upToDate = caughtUp ? Set.copyOf(members().learners()) : Set.of();
       return CompletableFuture.completedStage(
-          FakeLeaderStatus.of(group, A, members(), configurations.size(), committed, upToDate));
+          FakeLeaderStatus.of(
+              group, leader, members(), configurations.size(), committed, upToDate));
     }
   }
 
@@ -121,6 +134,16 @@ class MembershipChangesTest {
     assertEquals(Outcome.UNCHANGED, await(changes.transfer(GROUP, A)));
     assertRefused(changes.transfer(GROUP, C), "c is no member");
     assertEquals(List.of(B), group.transfers);
+  }
+
+  @Test
+  void repeatsARefusedTransferOnlyIfTheLeaderHasChangedMeanwhile() {
+    group.leaderAfterRefusal = Optional.of(A);
+    assertRefused(changes.transfer(GROUP, B), "not now");
+    assertEquals(List.of(B), group.transfers);
+    group.leaderAfterRefusal = Optional.of(C);
+    assertEquals(Outcome.LEADER, await(changes.transfer(GROUP, B)));
+    assertEquals(List.of(B, B, B), group.transfers);
   }
 
   @Test
