@@ -40,6 +40,11 @@ record LeaderRanking(Directory directory, GroupId group) {
         : Rank.ORDINARY;
   }
 
+  /** Returns whether an operator has chosen a peer although it was avoided. */
+  boolean isPinnedDespiteWeakness(PeerId peer) {
+    return of(peer) == Rank.PINNED && directory.leaders().avoided().containsKey(peer);
+  }
+
   /** Returns the peers of a placement, best first. */
   List<PeerId> sorted(List<PeerId> placement) {
     return placement.stream().sorted(Comparator.comparing(this::of)).toList();

@@ -204,10 +204,10 @@ public final class ReplicaPlan {
     PeerId leader = status.replica();
     Membership members = status.members();
     if (members.learners().isEmpty() && Set.copyOf(members.voters()).equals(Set.copyOf(target))) {
-      return transferLeadership(status, trusted(ranking.successorsOf(leader, target)));
+      return transferLeadership(status, trusted(ranking.successorsOf(leader, target), ranking));
     }
     Optional<ReplicaStep> toBetter =
-        transferLeadership(status, trusted(ranking.betterThan(leader, target)));
+        transferLeadership(status, trusted(ranking.betterThan(leader, target), ranking));
     if (toBetter.isPresent() && ranking.of(leader) == LeaderRanking.Rank.AVOIDED) {
       return toBetter;
     }
@@ -215,8 +215,10 @@ public final class ReplicaPlan {
     return changeMembers(status, target).or(() -> toBetter.filter(any -> !isCopying(status)));
   }
 
-  private List<PeerId> trusted(List<PeerId> peers) {
-    return peers.stream().filter(peer -> !doubtful.contains(peer)).toList();
+  private List<PeerId> trusted(List<PeerId> peers, LeaderRanking ranking) {
+    return peers.stream()
+        .filter(peer -> !doubtful.contains(peer) || ranking.isPinnedDespiteWeakness(peer))
+        .toList();
   }
 
   private Optional<ReplicaStep> changeMembers(GroupStatus status, List<PeerId> target) {
@@ -281,7 +283,8 @@ public final class ReplicaPlan {
    */
   private Optional<ReplicaStep> shrink(
       GroupStatus status, List<PeerId> target, Predicate<PeerId> isSurplus) {
-    List<PeerId> ranked = new LeaderRanking(directory, status.group()).sorted(target);
+    LeaderRanking ranking = new LeaderRanking(directory, status.group());
+    List<PeerId> ranked = ranking.sorted(target);
     return status.members().voters().stream()
         .filter(isSurplus)
         .min(
@@ -290,7 +293,7 @@ public final class ReplicaPlan {
         .flatMap(
             voter ->
                 voter.equals(status.replica())
-                    ? transferLeadership(status, trusted(ranked))
+                    ? transferLeadership(status, trusted(ranked, ranking))
                         .or(() -> transferLeadership(status, ranked))
                     : ifQuorumRemains(new ReplicaStep.RemoveVoter(voter), status));
   }

@@ -33,7 +33,7 @@ class LeaderRankingTest {
   private final Membership copying = new Membership(List.of(first, second), List.of(third));
 
   private ReplicaPlan plan() {
-    return new ReplicaPlan(mesh, Set.copyOf(PEERS), Set.of(), 1);
+    return new ReplicaPlan(mesh, Set.copyOf(PEERS), Set.of(), mesh.leaders().avoided().keySet(), 1);
   }
 
   private void change(PeerId peer, String zone, PeerStatus status) {
@@ -77,6 +77,13 @@ class LeaderRankingTest {
     avoid(second);
     avoid(third);
     assertEquals(Set.of(second, third), Set.copyOf(plan().successorsOf(first, GROUP)));
+  }
+
+  @Test
+  void aPeerThatWasPinnedWhileWeakGetsItsGroupBack() {
+    avoid(second);
+    mesh = mesh.next(mesh.leaders().withPin(GROUP, Optional.of(second), mesh::isDrained));
+    assertEquals(Optional.of(new TransferLeadership(second)), step(first, Membership.of(PEERS)));
   }
 
   @Test

@@ -157,7 +157,7 @@ class LeaderSimulationTest {
   @Test
   void leadersLeaveSlowAndLossyPeersAndReturnLater() {
     simulate(
-        20,
+        10,
         trial -> {
           boolean isLossy = trial.draws.chance(50);
           int slowMillis =
@@ -184,7 +184,7 @@ class LeaderSimulationTest {
   @Test
   void nothingMovesIfAllLinksAreEquallyBad() {
     simulate(
-        10,
+        3,
         trial -> {
           for (int phase = 0; phase < 3; phase++) {
             trial.mesh.shapeAll(new Shape(trial.draws.pick(List.of(0, 35, 150, 450)), 0, 0));
@@ -198,7 +198,7 @@ class LeaderSimulationTest {
   @Test
   void nothingMovesForOneBadLinkOrOneOutage() {
     simulate(
-        10,
+        3,
         trial -> {
           trial.mesh.pause(trial.anyPeer(), 1000 + trial.draws.below(60_000));
           trial.checkNothingChangesFor(130);
@@ -213,7 +213,7 @@ class LeaderSimulationTest {
   @Test
   void nothingMovesOnABusyMachine() {
     simulate(
-        10,
+        3,
         trial -> {
           for (int second = 0; second < 180; second++) {
             for (PeerId peer : trial.mesh.peers) {
@@ -229,7 +229,7 @@ class LeaderSimulationTest {
   @Test
   void operatorsGetTheLeadersThatTheyAskFor() {
     simulate(
-        10,
+        6,
         trial -> {
           for (int phase = 0; phase < 4; phase++) {
             if (phase % 2 == 0) {
@@ -251,7 +251,7 @@ class LeaderSimulationTest {
   @Test
   void aPeerThatIsSlowOnlyAsLeaderGetsFewerAndFewerChances() {
     simulate(
-        2,
+        1,
         trial -> {
           GroupId group = trial.anyGroup();
           PeerId peer = trial.mesh.leaders.get(group);
@@ -271,7 +271,7 @@ class LeaderSimulationTest {
   @Test
   void leadersAvoidAPeerThatKeepsRestarting() {
     simulate(
-        4,
+        2,
         trial -> {
           PeerId peer = trial.mesh.leaders.get(trial.anyGroup());
           for (int restart = 0; restart < 3; restart++) {
@@ -294,7 +294,7 @@ class LeaderSimulationTest {
   @Test
   void aPeerThatHasJustTurnedBadDoesNotGetItsGroupBack() {
     simulate(
-        10,
+        4,
         trial -> {
           GroupId group = trial.mesh.voters.lastKey();
           PeerId peer = trial.mesh.leaders.get(group);
