@@ -3,7 +3,6 @@ package dev.mesh.peer.operations;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.state.PeerUpdate.DoubtsChanged;
-import dev.mesh.peer.status.LeaderWarnings;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;

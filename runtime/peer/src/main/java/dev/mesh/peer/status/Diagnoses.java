@@ -4,6 +4,7 @@ import dev.mesh.clock.MeshClock;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.operations.HealthCheck;
+import dev.mesh.peer.operations.LeaderWarnings;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;

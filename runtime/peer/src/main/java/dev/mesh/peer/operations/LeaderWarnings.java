@@ -1,4 +1,4 @@
-package dev.mesh.peer.status;
+package dev.mesh.peer.operations;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
@@ -12,7 +12,7 @@ import java.util.List;
 public final class LeaderWarnings {
   private LeaderWarnings() {}
 
-  static List<Finding> of(Directory directory) {
+  public static List<Finding> of(Directory directory) {
     List<Finding> warnings = new ArrayList<>();
     directory.leaders().avoided().forEach((peer, weakness) -> warnings.add(of(peer, weakness)));
     directory
