@@ -111,11 +111,7 @@ final class Chores {
   /** Counts a chore, and keeps its task from another one until the returned action has run. */
   private AfterCommit take(LineHeads lines, String id, long work) {
     lines.withhold(id);
-    uncommitted += work;
-    return verdict -> {
-      uncommitted -= work;
-      lines.release(id);
-    };
+    return plus(work, verdict -> lines.release(id));
   }
 
   // ---- permits
@@ -185,18 +181,32 @@ final class Chores {
       return false;
     }
     String id = timer.position().id();
-    AfterCommit then = take(timers, id, LedgerBounds.TOUCH_BYTES + timer.position().bytes());
+    AfterCommit then = take(timers, id, LedgerBounds.TOUCH_BYTES);
     desk.endings()
         .guard(id, 0, () -> onTimer(timer.line(), state.findBrief(id).orElseThrow(), then), then);
     return true;
   }
 
+  /** Counts more work for a chore, until the returned action has run. */
+  private AfterCommit plus(long work, AfterCommit then) {
+    uncommitted += work;
+    return verdict -> {
+      uncommitted -= work;
+      then.run(verdict);
+    };
+  }
+
   private void onTimer(Line line, TaskRow task, AfterCommit then) {
-    if (line.equals(Line.DEADLINES)) {
-      stop(task, Status.EXPIRED, then);
-    } else if (isBeingCancelled(task)) {
-      stop(task, Status.CANCELLED, then);
-    } else if (task.waits().failed().isPresent()) {
+    if (line.equals(Line.DEADLINES) || isBeingCancelled(task)) {
+      Status how = line.equals(Line.DEADLINES) ? Status.EXPIRED : Status.CANCELLED;
+      stop(task, how, plus(task.weight() - LedgerBounds.TOUCH_BYTES, then));
+    } else {
+      moveOn(task, plus(task.bytes(), then));
+    }
+  }
+
+  private void moveOn(TaskRow task, AfterCommit then) {
+    if (task.waits().failed().isPresent()) {
       String error =
           "it did not run because task '%s', which it waits for, did not complete; retry that task first"
               .formatted(task.waits().failed().get());
@@ -258,8 +268,7 @@ final class Chores {
       TaskRow task = next.get(count);
       left -= task.weight();
       if (task.record().order() < pass.order()) {
-        uncommitted += task.weight();
-        stop(task, Status.CANCELLED, verdict -> uncommitted -= task.weight());
+        stop(task, Status.CANCELLED, plus(task.weight(), verdict -> {}));
       }
     }
     if (count < next.size() || count == most) {

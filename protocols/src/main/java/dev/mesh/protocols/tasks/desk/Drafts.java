@@ -111,7 +111,8 @@ final class Drafts {
   Draft latestWithParent(TaskRow task, long more) {
     Optional<TaskRow> parent = state.children().parentOf(task).flatMap(state::findBrief);
     return parent.isEmpty()
-        ? latest(task, more)
+        ? latest(
+            task.id(), task.weight() - LedgerBounds.TOUCH_BYTES, LedgerBounds.TOUCH_BYTES + more)
         : latest(parent.get().id(), parent.get().bytes(), task.weight() + more);
   }
 

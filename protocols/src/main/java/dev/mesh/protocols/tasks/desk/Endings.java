@@ -47,7 +47,8 @@ final class Endings {
   void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
     TaskRecord task = row.record();
     boolean hasSteps = hasNewSteps || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
-    Draft draft = desk.drafts().latestWithParent(row, end.output().length());
+    long copied = end.status() == Status.FAILED ? task.steps().sharedBytes() : 0;
+    Draft draft = desk.drafts().latestWithParent(row, end.output().length() + copied);
     draft.entry.end(task.id(), token, end);
     draft.then(
         verdict -> {

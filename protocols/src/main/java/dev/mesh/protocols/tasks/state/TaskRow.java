@@ -165,9 +165,12 @@ public record TaskRow(
     return record.bytes() + record.steps().sharedBytes() + unreadBytes;
   }
 
-  /** Returns the work of a change to the task, see {@link LedgerBounds#lotBytes}. */
+  /**
+   * Returns the work of a change to the task, see {@link LedgerBounds#lotBytes}. Its shared results
+   * do not count: only an award and a failure read them.
+   */
   public int weight() {
-    return LedgerBounds.TOUCH_BYTES + bytes();
+    return LedgerBounds.TOUCH_BYTES + record.bytes() + unreadBytes;
   }
 
   TaskRow with(Steps history) {

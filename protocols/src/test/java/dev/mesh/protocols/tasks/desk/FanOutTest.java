@@ -285,4 +285,30 @@ class FanOutTest {
 
     assertEquals("mail", desk.award(A).id());
   }
+
+  @Test
+  void aLargeResultThatChildrenShareDoesNotSlowTheirCancel() {
+    AwardedTask gate = start("gate");
+    desk.store(start("p"), children("c", 1_000, spec().kind("part").after("gate"), 0));
+    desk.end(A, gate, Outcome.SUCCESS, "r".repeat(200_000));
+    desk.entriesPerTurn = 15;
+
+    desk.call(new Call.Cancel(desk.nextCall(), "p"));
+
+    assertEquals(1_000, count("part", Counter.CANCELLED));
+  }
+
+  @Test
+  void successorsThatFailCopyTheirSharedResultInSmallLots() {
+    AwardedTask gate = start("gate");
+    desk.submit("other", spec().kind("other").build(), "");
+    IntStream.range(0, 100)
+        .forEach(i -> desk.submit("s" + i, spec().kind("part").after("gate", "other").build(), ""));
+    desk.end(A, gate, Outcome.SUCCESS, "r".repeat(200_000));
+
+    desk.call(new Call.Cancel(desk.nextCall(), "other"));
+
+    assertEquals(100, count("part", Counter.FAILED));
+    assertTrue(desk.largestEntry <= 6, () -> desk.largestEntry + " changes in one entry");
+  }
 }
