@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +22,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * A network between peers on this machine. Its links can be cut without any privileges.
+ * A network between peers on this machine. Its links can be cut or degraded without any privileges.
  * Thread-safe.
  *
  * <p>Peer <i>n</i> listens on {@code 127.0.2.n} and connects from there, but tells the others that
@@ -48,6 +51,7 @@ public final class ProxyNetwork implements AutoCloseable {
   private final boolean hasProxies;
   private final List<Host> hosts = new ArrayList<>();
   private final Set<Link> cut = new HashSet<>();
+  private final Map<Link, LinkQuality> degraded = new HashMap<>();
   private final Set<Integer> unplugged = new HashSet<>();
   private final Set<Closeable> sockets = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -111,12 +115,21 @@ public final class ProxyNetwork implements AutoCloseable {
 
   /** Cuts the link between two peers, in both directions. */
   public synchronized void cut(int one, int other) {
+    cut.addAll(bothWays(one, other));
+  }
+
+  /** Makes the link between two peers slow or lossy, in both directions, until {@link #heal}. */
+  public synchronized void degrade(int one, int other, LinkQuality quality) {
+    bothWays(one, other).forEach(link -> degraded.put(link, quality));
+  }
+
+  private List<Link> bothWays(int one, int other) {
     assumeTrue(
         hasProxies,
         "cutting a link needs the loopback addresses 127.0.2.N and 127.0.3.N; add them as aliases");
-    cut.add(
-        new Link(Objects.checkIndex(one, hosts.size()), Objects.checkIndex(other, hosts.size())));
-    cut.add(new Link(other, one));
+    return List.of(
+        new Link(Objects.checkIndex(one, hosts.size()), Objects.checkIndex(other, hosts.size())),
+        new Link(other, one));
   }
 
   public synchronized void isolate(int peer) {
@@ -127,6 +140,7 @@ public final class ProxyNetwork implements AutoCloseable {
 
   public synchronized void heal() {
     cut.clear();
+    degraded.clear();
     notifyAll();
   }
 
@@ -190,6 +204,7 @@ public final class ProxyNetwork implements AutoCloseable {
     try {
       to.setTcpNoDelay(true);
       for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {
+        awaitArrival(link, count);
         awaitOpen(link);
         to.getOutputStream().write(buffer, 0, count);
       }
@@ -199,6 +214,17 @@ public final class ProxyNetwork implements AutoCloseable {
     } finally {
       close(from);
       close(to);
+    }
+  }
+
+  private synchronized void awaitArrival(Link link, int bytes) throws InterruptedException {
+    LinkQuality quality = degraded.get(link);
+    if (quality != null) {
+      long endNanos =
+          System.nanoTime() + quality.timeFor(bytes, ThreadLocalRandom.current()).toNanos();
+      while (degraded.containsKey(link) && endNanos - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
+      }
     }
   }
 

@@ -47,13 +47,22 @@ public final class GroupStore {
    */
   public static GroupStore open(Store store, GroupId group, int format) {
     GroupStore opened = new GroupStore(store, group, format);
-    opened.writes.submit(opened.deletionOfOtherGenerations());
+    opened.writes.submit(opened.deletionOfStaged());
     return opened;
   }
 
   /** Adds the deletion of a group's state to {@code batch}. The state must not be open. */
   public static void erase(GroupId group, Batch batch) {
     batch.deleteRange(Keyspace.MACHINE, GroupKeys.pointer(group), GroupKeys.end(group));
+  }
+
+  /** Frees the disk space of a state whose {@link #erase} is on disk. Blocks. */
+  public static void freeErased(Store store, GroupId group) {
+    store
+        .deadFiles()
+        .deleteAfterViews(Keyspace.MACHINE, GroupKeys.pointer(group), GroupKeys.end(group))
+        .toCompletableFuture()
+        .join();
   }
 
   /**
@@ -147,7 +156,7 @@ public final class GroupStore {
 
   /** Returns a frozen view of everything that is readable now. Thread-safe. */
   public GroupView view() {
-    return new GroupView(store.view(), group, format);
+    return new GroupView(store, group, format);
   }
 
   /** Opens the readable state, to send it to another peer. Thread-safe. */
@@ -171,6 +180,7 @@ public final class GroupStore {
    * state that was staged before is dropped.
    */
   public StagedState stage() {
+    dropStaged();
     staged = new StagedState(this, group, pointer.generation() + 1, format);
     return staged;
   }
@@ -185,20 +195,22 @@ public final class GroupStore {
     return store.write(batch, Durability.ORDERED);
   }
 
+  /** Deletes the staged state, unless it has become the current one. */
+  void dropStaged() {
+    if (staged != null && staged.generation() > pointer.generation()) {
+      store.write(deletionOfStaged(), Durability.ORDERED, failure -> {}); // a start repeats it
+    }
+    staged = null;
+  }
+
   /**
-   * Returns a batch that deletes all generations (copies of the state, see {@link GroupKeys})
-   * except the current generation.
+   * Frees the files of the generation after the current one (see {@link GroupKeys}), and returns a
+   * batch that deletes its other keys.
    */
-  Batch deletionOfOtherGenerations() {
-    return new Batch()
-        .deleteRange(
-            Keyspace.MACHINE,
-            GroupKeys.start(group, pointer.generation() + 1),
-            GroupKeys.end(group))
-        .deleteRange(
-            Keyspace.MACHINE,
-            GroupKeys.start(group, 1),
-            GroupKeys.start(group, pointer.generation()));
+  private Batch deletionOfStaged() {
+    byte[] from = GroupKeys.start(group, pointer.generation() + 1);
+    store.deadFiles().deleteUnread(Keyspace.MACHINE, from, GroupKeys.end(group));
+    return new Batch().deleteRange(Keyspace.MACHINE, from, GroupKeys.end(group));
   }
 
   /**
@@ -210,15 +222,18 @@ public final class GroupStore {
     Batch batch = new Batch();
     next.write(group, batch);
     putAppliedIndex(index, next.generation(), batch);
-    batch.deleteRange(
-        Keyspace.MACHINE,
-        GroupKeys.start(group, pointer.generation()),
-        GroupKeys.start(group, next.generation()));
+    byte[] from = GroupKeys.start(group, pointer.generation());
+    byte[] to = GroupKeys.start(group, next.generation());
+    batch.deleteRange(Keyspace.MACHINE, from, to);
     CompletionStage<Void> written = store.write(batch, Durability.SYNCED);
     if (!written.toCompletableFuture().isCompletedExceptionally()) {
       pointer = next;
       appliedIndex = index;
     }
-    return written.thenApply(done -> index);
+    return written.thenApply(
+        done -> {
+          store.deadFiles().deleteAfterViews(Keyspace.MACHINE, from, to);
+          return index;
+        });
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.persistence.machine;
 
 import dev.mesh.persistence.store.Keyspace;
 import dev.mesh.persistence.store.Records;
+import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -11,13 +12,15 @@ import dev.mesh.protocols.GroupId;
  * keeps old data on disk, so close it soon.
  */
 public final class GroupView implements AutoCloseable {
+  private final Store store;
   private final StoreReader.View view;
   private final GroupId group;
   private final int format;
   private final int generation;
 
-  GroupView(StoreReader.View view, GroupId group, int format) {
-    this.view = view;
+  GroupView(Store store, GroupId group, int format) {
+    this.store = store;
+    this.view = store.view();
     this.group = group;
     this.format = format;
     this.generation = GroupPointer.read(view, group).generation();
@@ -53,6 +56,14 @@ public final class GroupView implements AutoCloseable {
         GroupKeys.key(group, generation, from),
         GroupKeys.start(group, generation + 1),
         (key, record) -> visitor.visit(GroupKeys.machineKey(key), record));
+  }
+
+  /** Estimates the share of the state that comes before a key, from 0 to 1. */
+  double shareBefore(byte[] key) {
+    byte[] start = GroupKeys.start(group, generation);
+    long all = store.diskBytes(Keyspace.MACHINE, start, GroupKeys.start(group, generation + 1));
+    long before = store.diskBytes(Keyspace.MACHINE, start, GroupKeys.key(group, generation, key));
+    return Math.min(1, (double) before / Math.max(1, all));
   }
 
   long appliedIndex() {

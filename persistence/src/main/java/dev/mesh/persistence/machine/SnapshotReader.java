@@ -1,7 +1,9 @@
 package dev.mesh.persistence.machine;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.raft.FollowerStatus;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -140,6 +142,14 @@ public final class SnapshotReader implements AutoCloseable {
     Bytes chunk = Bytes.wrap(out.array(), 0, out.position());
     out.putInt(0, SnapshotStream.checksum(chunk));
     return chunk;
+  }
+
+  /** Returns how far the snapshot has been read. */
+  public FollowerStatus.Snapshot progress() {
+    Map.Entry<Long, Position> furthest = positions.lastEntry();
+    Bytes key = furthest.getValue().key();
+    double share = key == null ? 1 : view.shareBefore(key.toArray());
+    return new FollowerStatus.Snapshot(furthest.getKey(), (int) (100 * share));
   }
 
   private void remember(long offset, Position position) {

@@ -176,6 +176,11 @@ public final class SnapshotWriter {
     return afterSwitch.apply(staged.finish(appliedIndex, metadata));
   }
 
+  /** Gives the snapshot up, and frees its disk space. */
+  public void drop() {
+    staged.drop();
+  }
+
   private void checkNotReplaced() {
     if (staged.isReplaced()) {
       throw new SnapshotDamagedException("this peer has begun to store another state since");

@@ -18,14 +18,13 @@ public final class StagedState {
   private final GroupId group;
   private final int generation;
   private final int format;
-  private Batch batch;
+  private Batch batch = new Batch();
 
   StagedState(GroupStore store, GroupId group, int generation, int format) {
     this.store = store;
     this.group = group;
     this.generation = generation;
     this.format = format;
-    this.batch = store.deletionOfOtherGenerations();
   }
 
   /**
@@ -65,5 +64,16 @@ public final class StagedState {
   /** Returns whether another state has been staged since this one. */
   boolean isReplaced() {
     return !store.isLatest(this);
+  }
+
+  int generation() {
+    return generation;
+  }
+
+  /** Deletes this state, unless it is finished or replaced. */
+  void drop() {
+    if (!isReplaced()) {
+      store.dropStaged();
+    }
   }
 }

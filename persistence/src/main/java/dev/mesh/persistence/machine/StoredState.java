@@ -26,6 +26,15 @@ public record StoredState(long appliedIndex, Bytes snapshotMetadata) {
         GroupView.appliedIndex(store, group, pointer.generation()), pointer.snapshotMetadata());
   }
 
+  /** Estimates the disk space of a group's current state. */
+  public static long diskBytes(Store store, GroupId group) {
+    int generation = GroupPointer.read(store, group).generation();
+    return store.diskBytes(
+        Keyspace.MACHINE,
+        GroupKeys.start(group, generation),
+        GroupKeys.start(group, generation + 1));
+  }
+
   /**
    * Copies a group's state into another store. Leaves out the snapshot metadata, because the
    * metadata names the group's old members. Blocks.

@@ -151,6 +151,7 @@ public final class HeldReplicas {
     logs.erase(group, batch);
     GroupStore.erase(group, batch);
     store.writeNow(batch);
+    GroupStore.freeErased(store, group);
     erased.add(group);
   }
 

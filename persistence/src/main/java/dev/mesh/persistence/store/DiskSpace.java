@@ -75,6 +75,11 @@ final class DiskSpace {
     return lowReason;
   }
 
+  /** Returns the free space beyond the reserve. Thread-safe. */
+  long spareBytes() {
+    return Math.max(0, folder.toFile().getUsableSpace() - reserveBytes);
+  }
+
   private Optional<String> check() {
     long free;
     try {

@@ -25,10 +25,13 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
@@ -212,6 +215,38 @@ final class RocksFiles implements Engine, AutoCloseable {
   /** Rewrites the table files of a keyspace without their dead data. Blocks. */
   void compact(Keyspace keyspace, CompactRangeOptions how) throws RocksDBException {
     db.compactRange(families.get(keyspace), null, null, how);
+  }
+
+  /** Estimates the size of a range in the table files, with its dead data. */
+  long diskBytes(Keyspace keyspace, byte[] from, byte[] to) {
+    return reading(
+        () -> {
+          try (Slice first = new Slice(from);
+              Slice end = new Slice(to)) {
+            return db.getApproximateSizes(
+                    families.get(keyspace),
+                    List.of(new Range(first, end)),
+                    SizeApproximationFlag.INCLUDE_FILES)[0];
+          }
+        });
+  }
+
+  /** Deletes the table files within a range, even if a view needs them. */
+  void deleteFiles(Keyspace keyspace, byte[] from, byte[] to) {
+    reading(
+        () -> {
+          try {
+            db.deleteFilesInRanges(families.get(keyspace), List.of(from, to), false);
+            return keyspace;
+          } catch (RocksDBException e) {
+            throw new StoreException(
+                "cannot delete files in %s (%s)".formatted(folder, e.getMessage()), e);
+          }
+        });
+  }
+
+  Set<Snapshot> openViews() {
+    return Set.copyOf(snapshots);
   }
 
   /** Returns a reader that always sees the newest state. */

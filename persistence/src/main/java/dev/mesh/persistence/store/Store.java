@@ -101,6 +101,7 @@ public final class Store implements StoreReader, AutoCloseable {
   private final RocksFiles files;
   private final SyncedMark mark;
   private final Upkeep upkeep;
+  private final DeadFiles deadFiles;
   private final StoreReader reader;
   private final WriteBudget budget;
   private final DiskSpace disk;
@@ -117,6 +118,7 @@ public final class Store implements StoreReader, AutoCloseable {
     this.disk = new DiskSpace(folder, 2 * settings.maxLogBytes());
     this.mark = SyncedMark.open(files.folder(), files.sequence());
     this.upkeep = new Upkeep(files, settings);
+    this.deadFiles = new DeadFiles(files);
     this.groupCommit =
         new GroupCommit(
             folder.toString(),
@@ -340,6 +342,20 @@ public final class Store implements StoreReader, AutoCloseable {
         files.property("rocksdb.total-sst-files-size"),
         files.property("rocksdb.size-all-mem-tables"),
         files.property("rocksdb.estimate-pending-compaction-bytes"));
+  }
+
+  /** Estimates the disk space of the keys in {@code [from, to)}, without the latest writes. */
+  public long diskBytes(Keyspace keyspace, byte[] from, byte[] to) {
+    return files.diskBytes(keyspace, from, to);
+  }
+
+  /** Returns the disk space that can be used before {@link #diskFullReason} applies. */
+  public long spareBytes() {
+    return disk.spareBytes();
+  }
+
+  public DeadFiles deadFiles() {
+    return deadFiles;
   }
 
   Upkeep upkeep() {

@@ -74,7 +74,7 @@ final class Upkeep implements AutoCloseable {
     }
   }
 
-  private static Thread thread(Runnable task) {
+  static Thread thread(Runnable task) {
     Thread thread = new Thread(task, "mesh-store-upkeep");
     thread.setDaemon(true);
     return thread;

@@ -1,15 +1,18 @@
 package dev.mesh.persistence.machine;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
+import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +87,47 @@ class GroupStoreTest {
     assertEquals(10, group.appliedIndex());
     try (Store store = Store.open(folder, StoreFixtures.settings())) {
       assertEquals("old", open(store).get(KEY).asUtf8());
+    }
+  }
+
+  /** Stages 48 rows of 1 MiB that do not compress, and waits until they are in table files. */
+  private static StagedState stageLarge(Store store, GroupStore group, long seed) {
+    StagedState staged = group.stage();
+    for (int row = 0; row < 48; row++) {
+      staged.put(new byte[] {(byte) row}, noise(seed + row)).toCompletableFuture().join();
+    }
+    await().until(() -> store.sizes().pendingCompaction() == 0);
+    return staged;
+  }
+
+  private static Bytes noise(long seed) {
+    byte[] bytes = new byte[1 << 20];
+    new Random(seed).nextBytes(bytes);
+    return Bytes.wrap(bytes);
+  }
+
+  @Test
+  void freesAReplacedOrDroppedStateAtOnceButNotUnderAView() {
+    long oneState = 48L << 20;
+    try (Store store =
+        Store.open(folder, new StoreSettings(1 << 20, 1 << 20, 16 << 20, 16 << 20))) {
+      GroupStore group = open(store);
+      stageLarge(store, group, 100).finish(1).toCompletableFuture().join();
+      StagedState dropped = stageLarge(store, group, 200);
+      assertTrue(store.sizes().files() > 1.8 * oneState);
+
+      dropped.drop();
+      assertTrue(store.sizes().files() < 1.3 * oneState, store.sizes()::toString);
+
+      StagedState next = stageLarge(store, group, 300);
+      try (GroupView old = group.view()) {
+        next.finish(2).toCompletableFuture().join();
+        for (int row = 0; row < 48; row++) {
+          assertEquals(noise(100 + row), old.get(new byte[] {(byte) row}));
+          assertEquals(noise(300 + row), group.get(new byte[] {(byte) row}));
+        }
+      }
+      await().until(() -> store.sizes().files() < 1.3 * oneState);
     }
   }
 }

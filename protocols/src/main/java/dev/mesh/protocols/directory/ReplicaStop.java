@@ -18,7 +18,9 @@ public record ReplicaStop(Cause cause, String reason, long index, Optional<Strin
   /** The longest reason, so that the statuses of many groups fit into a message. */
   private static final int MAX_REASON_LENGTH = 250;
 
-  /** The kinds of stops. Only {@link #DAMAGE} lets the mesh replace a replica. */
+  /**
+   * The kinds of stops. Only {@link #DAMAGE} and {@link #NO_ROOM} let the mesh replace a replica.
+   */
   public enum Cause {
     /** The log or the stored state cannot be used. */
     DAMAGE,
@@ -31,7 +33,8 @@ public record ReplicaStop(Cause cause, String reason, long index, Optional<Strin
 
     /** The JVM has run out of memory. */
     MEMORY,
-
+    /** The replica is outdated, and its disk cannot hold a snapshot beside it. */
+    NO_ROOM,
     /** The replica's build calls a fault of the program and damaged data by one name. */
     UNKNOWN
   }
@@ -84,6 +87,11 @@ public record ReplicaStop(Cause cause, String reason, long index, Optional<Strin
           new Finding(
               what + "the JVM has run out of memory, and the data is sound (%s)".formatted(reason),
               "keep all data folders, and restart %s with more memory, for example with -Xmx in MESH_JAVA_OPTS"
+                  .formatted(names));
+      case NO_ROOM ->
+          new Finding(
+              what + reason,
+              "wait: that state is erased and copied again once two other members are up to date; or else free space at %s"
                   .formatted(names));
       case UNKNOWN ->
           new Finding(

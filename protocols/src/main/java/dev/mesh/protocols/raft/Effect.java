@@ -106,4 +106,19 @@ public sealed interface Effect {
    * returned.
    */
   record InstallSnapshot(SnapshotMark mark) implements Effect {}
+
+  /**
+   * Stores entries that the log is about to lose, see {@link KeptLog}. The segment need not survive
+   * a restart.
+   */
+  record KeepSegment(List<Entry> entries) implements Effect {}
+
+  /**
+   * Reads the segment that begins with entry {@code first}. The answer is {@link
+   * Input.SegmentRead}.
+   */
+  record ReadSegment(PeerId to, long first) implements Effect {}
+
+  /** Deletes the segments up to the one that ends with entry {@code last}. */
+  record DropSegments(long last) implements Effect {}
 }

@@ -2,8 +2,10 @@ package dev.mesh.protocols.raft;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.raft.log.Entry;
 import dev.mesh.protocols.raft.log.Membership;
 import dev.mesh.protocols.raft.log.SnapshotMark;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -82,8 +84,21 @@ public sealed interface Input {
    * lower. The host decides how many applied entries it keeps for slow followers. The host must
    * make sure that the state up to {@code index} survives a crash, because that state can no longer
    * be rebuilt from the log.
+   *
+   * @param maxKeptBytes the disk space that a leader may use for compacted entries that its
+   *     followers still need, see {@link KeptLog}
    */
-  record Compact(long index) implements Input {}
+  record Compact(long index, long maxKeptBytes) implements Input {}
+
+  /**
+   * Answers {@link Effect.ReadSegment}.
+   *
+   * @param entries empty if the segment cannot be read
+   */
+  record SegmentRead(PeerId to, long first, List<Entry> entries) implements Input {}
+
+  /** Reports that all members queue the chunks of a snapshot, so that several may be in flight. */
+  record PipelineSnapshots() implements Input {}
 
   /**
    * Answers {@link Effect.ReadChunk}.

@@ -24,6 +24,7 @@ final class LeaderState {
   private final Commitment commitment;
   private final ReadIndex reads;
   private final Reconfiguration changes;
+  private final KeptLog kept;
   private final Replicator replicator;
   private final Map<PeerId, Progress> followers = new LinkedHashMap<>();
   private long[] onDisk;
@@ -48,7 +49,8 @@ final class LeaderState {
     this.commitment = commitment;
     this.reads = new ReadIndex(state, commitment, this);
     this.changes = new Reconfiguration(state, commitment, this);
-    this.replicator = new Replicator(state, commitment);
+    this.kept = new KeptLog(state);
+    this.replicator = new Replicator(state, commitment, kept);
     adopt(state.membership());
     append(EntryType.NO_OP, Bytes.EMPTY);
     awaitMajority();
@@ -145,7 +147,12 @@ final class LeaderState {
 
   Map<PeerId, FollowerStatus> followers() {
     Map<PeerId, FollowerStatus> status = new TreeMap<>();
-    followers.forEach((peer, progress) -> status.put(peer, progress.status()));
+    followers.forEach(
+        (peer, progress) ->
+            status.put(
+                peer,
+                progress.status(
+                    state.log.lastIndex(), kept.reaches(replicator.neededAfter(peer, progress)))));
     return status;
   }
 
@@ -239,9 +246,12 @@ final class LeaderState {
   }
 
   void heartbeatTimerFired() {
-    replicator.heartbeatTimerFired();
+    replicator.heartbeatTimerFired(followers);
     followers.values().forEach(Progress::heartbeat);
-    round++;
+    replicator.roundBegun(++round);
+    if (!kept.isEmpty()) {
+      kept.dropUpTo(neededAfter());
+    }
     if (heartbeatDue == Replicator.Heartbeat.NONE) {
       heartbeatDue = Replicator.Heartbeat.TIMED;
     }
@@ -260,6 +270,7 @@ final class LeaderState {
   Optional<Map<PeerId, Progress>> idleFollowers() {
     boolean isIdle =
         idle
+            && kept.isEmpty()
             && !hasFormerMembers
             && followers.values().stream().allMatch(replicator::hasNothingFor);
     return isIdle ? Optional.of(followers) : Optional.empty();
@@ -288,15 +299,15 @@ final class LeaderState {
 
   /**
    * Returns whether a majority has answered since the last call (check quorum, thesis §6.2). Stops
-   * sending snapshots to followers that have not answered.
+   * sending snapshots to followers that have long been silent.
    */
   boolean hasHeardMajority() {
     int heard = ownVote();
     for (Map.Entry<PeerId, Progress> follower : followers.entrySet()) {
-      if (!follower.getValue().takeHeard()) {
+      if (follower.getValue().takeHeard()) {
+        heard += state.membership().isVoter(follower.getKey()) ? 1 : 0;
+      } else if (!follower.getValue().isAwaited()) {
         abandonSnapshot(follower.getKey());
-      } else if (state.membership().isVoter(follower.getKey())) {
-        heard++;
       }
     }
     if (state.membership().isMajority(heard)) {
@@ -318,6 +329,31 @@ final class LeaderState {
     state.outbox.setTimer(Timer.ELECTION, state.settings.timing().electionTimeoutMaxMillis());
   }
 
+  // The kept log.
+
+  /** Keeps what the followers need, before the log is compacted to {@code index}. */
+  void keepLog(long index, long maxBytes) {
+    kept.keep(neededAfter(), index, maxBytes);
+  }
+
+  void dropKeptLog() {
+    kept.clear();
+  }
+
+  /** Returns the index after which the log can still help a follower. */
+  private long neededAfter() {
+    return followers.entrySet().stream()
+        .filter(it -> it.getValue().isAwaited())
+        .mapToLong(it -> replicator.neededAfter(it.getKey(), it.getValue()))
+        .filter(kept::reaches)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  void segmentRead(Input.SegmentRead segment) {
+    replicator.segmentRead(segment, Optional.ofNullable(followers.get(segment.to())), round);
+  }
+
   // Rounds of heartbeats.
 
   /**
@@ -326,7 +362,8 @@ final class LeaderState {
   long beginRound() {
     endIdleness();
     heartbeatDue = Replicator.Heartbeat.FULL;
-    return ++round;
+    replicator.roundBegun(++round);
+    return round;
   }
 
   /**
@@ -382,7 +419,7 @@ final class LeaderState {
         .filter(followers::containsKey)
         .max(
             Comparator.comparing((PeerId voter) -> !unable.equals(Optional.of(voter)))
-                .thenComparing(voter -> followers.get(voter).status().isResponsive())
+                .thenComparing(voter -> followers.get(voter).isResponsive())
                 .thenComparing(voter -> followers.get(voter).match()));
   }
 
@@ -394,12 +431,14 @@ final class LeaderState {
   /** Ends the leadership: closes snapshots and refuses the requests that wait. */
   void end() {
     replicator.closeSnapshots();
+    kept.clear();
     reads.refuseAll();
     changes.end();
     state.outbox.cancelTimer(Timer.HEARTBEAT);
   }
 
   void checkInvariants() {
+    kept.checkInvariants();
     followers.values().forEach(progress -> progress.checkInvariants(state.log.lastIndex()));
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.protocols.raft;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -34,6 +35,13 @@ final class Progress {
    */
   private static final int MAX_SHORT_UNANSWERED = 1;
 
+  /**
+   * For this many election timeouts, the leader waits for a silent follower that is catching up by
+   * a snapshot: one minute by default. A pause of the follower or of its link must not undo a long
+   * transfer.
+   */
+  private static final int PATIENCE = 50;
+
   private record Inflight(long lastIndex, long entries, long bytes) {}
 
   private final RaftSettings settings;
@@ -55,7 +63,13 @@ final class Progress {
   private long next;
   private boolean probeUnanswered;
   private boolean heard;
-  private boolean heardBefore;
+
+  /** The number of election timeouts in a row without an answer. */
+  private long silentTimeouts = 1;
+
+  /** Whether the follower has needed a snapshot, and has not caught up since. */
+  private boolean isReturning;
+
   private long answeredRound;
 
   /** The round of the latest full heartbeat that was sent. */
@@ -124,8 +138,32 @@ final class Progress {
     return answeredRound;
   }
 
-  FollowerStatus status() {
-    return new FollowerStatus(match, next, heard || heardBefore, isCaughtUp());
+  /** Returns the index after which the leader may have to send entries again. */
+  long resendsAfter() {
+    return mode == Mode.REPLICATING ? match : next - 1;
+  }
+
+  /**
+   * @param isInReach whether the leader has all entries that the follower needs
+   */
+  FollowerStatus status(long lastIndex, boolean isInReach) {
+    OptionalLong behindMillis = match == lastIndex ? OptionalLong.of(0) : catchUp.behindMillis();
+    return new FollowerStatus(
+        match,
+        next,
+        isResponsive(),
+        isCaughtUp(),
+        Optional.of(new FollowerStatus.Lag(behindMillis, isInReach)),
+        Optional.empty());
+  }
+
+  boolean isResponsive() {
+    return heard || silentTimeouts == 0;
+  }
+
+  /** Returns whether the leader keeps its snapshot and its log for this follower. */
+  boolean isAwaited() {
+    return !erased && (isResponsive() || (isReturning && silentTimeouts <= PATIENCE));
   }
 
   boolean isCaughtUp() {
@@ -207,9 +245,9 @@ final class Progress {
 
   /** Returns whether the follower has answered since the last call. */
   boolean takeHeard() {
-    heardBefore = heard;
+    silentTimeouts = heard ? 0 : silentTimeouts + 1;
     heard = false;
-    return heardBefore;
+    return silentTimeouts == 0;
   }
 
   void heartbeat() {
@@ -248,6 +286,7 @@ final class Progress {
   void accepted(long matchIndex, long lastIndex, long round) {
     matches(matchIndex, round);
     catchUp.reached(match, lastIndex);
+    isReturning &= mode == Mode.SNAPSHOT || !catchUp.isCaughtUp();
     while (!inflight.isEmpty() && inflight.peek().lastIndex() <= match) {
       Inflight arrived = inflight.remove();
       inflightEntries -= arrived.entries();
@@ -281,6 +320,7 @@ final class Progress {
   void snapshotBegun() {
     clear();
     mode = Mode.SNAPSHOT;
+    isReturning = true;
   }
 
   /** Records the end of a snapshot transfer; {@code matchIndex} is 0 if it failed. */
@@ -331,17 +371,29 @@ final class Progress {
    */
   static final class CatchUp {
     private final long heartbeatsAllowed;
+    private final long heartbeatMillis;
     private long roundEnd;
     private long heartbeats;
     private boolean caughtUp;
 
+    /** The value of {@link #heartbeats} at the end of the last round; -1 during the first. */
+    private long lastRound = -1;
+
     CatchUp(RaftSettings settings, long lastIndex) {
       this.heartbeatsAllowed = settings.timing().heartbeatsPerElectionTimeout();
+      this.heartbeatMillis = settings.timing().heartbeatMillis();
       this.roundEnd = lastIndex;
     }
 
     boolean isCaughtUp() {
       return caughtUp;
+    }
+
+    /** Returns the length of the last round, or of the present one if that is longer. */
+    OptionalLong behindMillis() {
+      return lastRound < 0
+          ? OptionalLong.empty()
+          : OptionalLong.of(Math.max(lastRound, heartbeats) * heartbeatMillis);
     }
 
     void heartbeat() {
@@ -353,6 +405,7 @@ final class Progress {
       if (matchIndex >= roundEnd) {
         caughtUp = heartbeats <= heartbeatsAllowed;
         roundEnd = lastIndex;
+        lastRound = heartbeats;
         heartbeats = 0;
       }
     }

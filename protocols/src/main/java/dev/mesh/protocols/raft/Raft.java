@@ -23,9 +23,9 @@ import java.util.Optional;
  *   <li><b>Who may vote</b>: {@link Membership} says which replicas are voters; {@link
  *       Election#voteRequested} decides whether a candidate gets a vote, and {@link
  *       Election#mayCampaign} whether this replica may stand for election.
- *   <li><b>How snapshots travel</b>: the leader's {@link SnapshotSender} reads and sends one chunk
- *       at a time; the follower's {@link SnapshotReceiver} writes the chunks to disk and then
- *       replaces its state machine and log.
+ *   <li><b>How snapshots travel</b>: the leader's {@link SnapshotSender} sends a window of chunks;
+ *       the follower's {@link SnapshotReceiver} writes the chunks to disk and then replaces its
+ *       state machine and log. The entries after the snapshot wait in the {@link KeptLog}.
  *   <li>Terms and roles: {@link ServerRules}. Log replication: {@link LeaderState} with one {@link
  *       Progress} for each follower, {@link Replicator}, and {@link AppendReceiver} on the
  *       follower.
@@ -104,7 +104,7 @@ public final class Raft {
     } else if (input instanceof Input.DiskBusy it) {
       state.diskBusy = it.why();
     } else if (input instanceof Input.Compact it) {
-      compact(it.index());
+      compact(it);
     } else {
       stepSeldom(input);
     }
@@ -123,6 +123,10 @@ public final class Raft {
       rules.leadership().ifPresent(leader -> leader.replicator().chunkSought(it));
     } else if (input instanceof Input.ChunkUnavailable it) {
       rules.leadership().ifPresent(leader -> leader.abandonSnapshot(it.to()));
+    } else if (input instanceof Input.SegmentRead it) {
+      rules.leadership().ifPresent(leader -> leader.segmentRead(it));
+    } else if (input instanceof Input.PipelineSnapshots) {
+      state.pipelinesSnapshots = true;
     } else if (input instanceof Input.ChunkWritten it) {
       snapshots.chunkWritten(it);
     } else if (input instanceof Input.SnapshotInstalledInMachine it) {
@@ -219,6 +223,7 @@ public final class Raft {
   }
 
   private void snapshotInstalled(SnapshotMark mark) {
+    rules.leadership().ifPresent(LeaderState::dropKeptLog);
     snapshots.installed(mark);
     rules.snapshotInstalled();
   }
@@ -234,9 +239,10 @@ public final class Raft {
     rules.leadership().ifPresent(LeaderState::advanceCommit);
   }
 
-  private void compact(long wanted) {
-    long index = Math.min(wanted, commitment.applied());
+  private void compact(Input.Compact wanted) {
+    long index = Math.min(wanted.index(), commitment.applied());
     if (index > state.log.compacted().index()) {
+      rules.leadership().ifPresent(leader -> leader.keepLog(index, wanted.maxKeptBytes()));
       state.compactTo(state.markAt(index));
     }
   }

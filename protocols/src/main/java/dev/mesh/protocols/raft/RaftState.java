@@ -32,6 +32,9 @@ final class RaftState {
   /** The reason why this peer's disk accepts no new work; empty if it accepts work. */
   Optional<String> diskBusy = Optional.empty();
 
+  /** See {@link Input.PipelineSnapshots}. */
+  boolean pipelinesSnapshots;
+
   private HardState hardState;
   private Role role = Role.FOLLOWER;
   private Optional<PeerId> leader = Optional.empty();

@@ -2,9 +2,12 @@ package dev.mesh.protocols.raft;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.raft.log.Entry;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Sends the leader's entries, heartbeats and snapshots to its followers (§5.3, §7). A follower's
@@ -30,9 +33,14 @@ final class Replicator {
 
   private final RaftState state;
   private final Commitment commitment;
+  private final KeptLog kept;
   private final Map<PeerId, SnapshotSender> snapshots = new LinkedHashMap<>();
 
-  Replicator(RaftState state, Commitment commitment) {
+  /** The followers for which the host reads a segment of the kept log. */
+  private final Set<PeerId> reading = new HashSet<>();
+
+  Replicator(RaftState state, Commitment commitment, KeptLog kept) {
+    this.kept = kept;
     this.state = state;
     this.commitment = commitment;
   }
@@ -48,8 +56,8 @@ final class Replicator {
    * @param round the latest round of heartbeats
    */
   void replicate(PeerId peer, Progress progress, Heartbeat due, long round) {
-    if (!state.log.knows(progress.next() - 1)) {
-      beginSnapshot(peer, progress);
+    if (!kept.reaches(progress.next() - 1)) {
+      beginSnapshot(peer, progress, round);
     }
     if (due == Heartbeat.TIMED && hasNothingFor(progress)) {
       progress.sentShortHeartbeat();
@@ -58,8 +66,45 @@ final class Replicator {
       sendHeartbeat(peer, progress, round);
     }
     while (progress.maySend() && progress.next() <= state.log.lastIndex()) {
+      if (progress.next() < state.log.firstIndex()) {
+        readSegment(peer, progress.next());
+        return;
+      }
       sendEntries(peer, progress, round);
     }
+  }
+
+  private void readSegment(PeerId peer, long index) {
+    if (reading.add(peer)) {
+      state.outbox.act(new Effect.ReadSegment(peer, kept.segmentOf(index)));
+    }
+  }
+
+  /** Sends those entries of a segment that the follower lacks and may get now. */
+  void segmentRead(Input.SegmentRead segment, Optional<Progress> follower, long round) {
+    reading.remove(segment.to());
+    if (segment.entries().isEmpty()) {
+      if (kept.reaches(segment.first() - 1)) { // or else the segment was dropped meanwhile
+        kept.clear();
+      }
+    } else if (follower.isPresent() && follower.get().maySend()) {
+      Progress progress = follower.get();
+      long from = progress.next();
+      List<Entry> entries =
+          segment.entries().stream()
+              .filter(it -> it.index() >= from && it.index() <= progress.lastSendable())
+              .toList();
+      if (from >= segment.first() && !entries.isEmpty() && kept.reaches(from - 1)) {
+        send(segment.to(), from - 1, entries, round);
+        progress.sent(from + entries.size() - 1, entries.stream().mapToLong(Entry::size).sum());
+      }
+    }
+  }
+
+  /** Returns the index after which a follower needs the log, now or once it has its snapshot. */
+  long neededAfter(PeerId peer, Progress progress) {
+    SnapshotSender sender = snapshots.get(peer);
+    return sender == null ? progress.resendsAfter() : sender.index();
   }
 
   private void sendEntries(PeerId peer, Progress progress, long round) {
@@ -78,7 +123,7 @@ final class Replicator {
    */
   private void sendHeartbeat(PeerId peer, Progress progress, long round) {
     long prevIndex = progress.next() - 1;
-    if (state.log.knows(prevIndex)) {
+    if (kept.reaches(prevIndex)) {
       progress.sentHeartbeat(round, Math.min(commitment.committed(), prevIndex));
       send(peer, prevIndex, List.of(), round);
     } else {
@@ -93,7 +138,7 @@ final class Replicator {
         new Message.AppendEntries(
             state.term(),
             prevIndex,
-            state.log.termAt(prevIndex),
+            kept.termAt(prevIndex),
             entries,
             commitment.committed(),
             round));
@@ -102,12 +147,12 @@ final class Replicator {
   // Snapshots.
 
   /** Starts a snapshot transfer, but only to a follower that answers. */
-  private void beginSnapshot(PeerId peer, Progress progress) {
+  private void beginSnapshot(PeerId peer, Progress progress, long round) {
     if (progress.hasInflight()) {
       progress.fellBehind();
     } else if (progress.maySend()) {
       progress.snapshotBegun();
-      snapshots.put(peer, new SnapshotSender(state, peer));
+      snapshots.put(peer, new SnapshotSender(state, peer, round));
     }
   }
 
@@ -147,7 +192,11 @@ final class Replicator {
     snapshots.values().forEach(SnapshotSender::close);
   }
 
-  void heartbeatTimerFired() {
-    snapshots.values().forEach(SnapshotSender::heartbeat);
+  void heartbeatTimerFired(Map<PeerId, Progress> followers) {
+    snapshots.forEach((peer, sender) -> sender.heartbeat(followers.get(peer).answeredRound()));
+  }
+
+  void roundBegun(long round) {
+    snapshots.values().forEach(sender -> sender.roundBegun(round));
   }
 }

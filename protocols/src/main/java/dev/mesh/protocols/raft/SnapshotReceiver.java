@@ -2,13 +2,18 @@ package dev.mesh.protocols.raft;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.raft.log.SnapshotMark;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
 
 /**
  * Receives a snapshot from the leader (Figure 13; §7). Chunks are written to disk one after
- * another. After the last one, the snapshot replaces the state machine, and then the log.
+ * another; those that arrive meanwhile wait in a queue. After the last one, the snapshot replaces
+ * the state machine, and then the log.
  */
 final class SnapshotReceiver {
+  private record Waiting(PeerId leader, Message.InstallSnapshot chunk) {}
+
   private final RaftState state;
   private final Commitment commitment;
   private Optional<SnapshotMark> mark = Optional.empty();
@@ -18,6 +23,8 @@ final class SnapshotReceiver {
 
   private long nextOffset;
   private boolean writing;
+  private final Deque<Waiting> waiting = new ArrayDeque<>();
+  private long waitingBytes;
 
   /** The size of the snapshot, known once its last chunk is being written. */
   private long end;
@@ -33,7 +40,16 @@ final class SnapshotReceiver {
    * machine is busy.
    */
   void receive(PeerId leader, Message.InstallSnapshot chunk) {
-    if (writing || commitment.isMachineBusy() || state.diskBusy.isPresent()) {
+    if (!writing) {
+      take(leader, chunk);
+    } else if (waitingBytes < state.settings.inflight().maxBytes()) {
+      waiting.add(new Waiting(leader, chunk));
+      waitingBytes += chunk.chunk().length();
+    }
+  }
+
+  private void take(PeerId leader, Message.InstallSnapshot chunk) {
+    if (commitment.isMachineBusy() || state.diskBusy.isPresent()) {
       return;
     }
     if (chunk.mark().index() <= commitment.handedOut()) {
@@ -80,6 +96,13 @@ final class SnapshotReceiver {
     } else {
       mark = Optional.empty();
       answerIfApplied(sender, written.mark());
+    }
+    while (!writing && !waiting.isEmpty()) {
+      Waiting next = waiting.remove();
+      waitingBytes -= next.chunk().chunk().length();
+      if (next.chunk().term() == state.term()) {
+        take(next.leader(), next.chunk());
+      }
     }
   }
 

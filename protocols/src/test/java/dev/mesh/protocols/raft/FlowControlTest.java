@@ -76,7 +76,7 @@ class FlowControlTest extends SingleReplica {
     raft.step(new Input.Propose(4, Bytes.wrap(new byte[300])));
     List<Effect.Refused> refused = of(raft.flush(), Effect.Refused.class);
     assertTrue(refused.get(0).why().contains("has stored its state"), refused.get(0).why());
-    raft.step(new Input.Compact(3));
+    raft.step(new Input.Compact(3, 0));
     raft.step(new Input.Propose(5, Bytes.wrap(new byte[300])));
     assertEquals(1, of(raft.flush(), Effect.Proposed.class).size());
   }
@@ -120,7 +120,7 @@ class FlowControlTest extends SingleReplica {
     assertEquals(
         3, raft.commitIndex(), "it still learns of commits, or it could never compact its log");
     raft.step(new Input.Applied(3));
-    raft.step(new Input.Compact(2));
+    raft.step(new Input.Compact(2, 0));
     assertEquals(3, accepted(heartbeat(3, 3)).matchIndex());
     append(4, new byte[1]);
     assertEquals(4, raft.lastIndex());

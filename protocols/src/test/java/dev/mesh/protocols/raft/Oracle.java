@@ -70,7 +70,7 @@ final class Oracle {
   private long trace;
 
   Oracle(Membership bootstrap) {
-    reference = new SimulatedMachine(bootstrap, this::executed);
+    reference = new SimulatedMachine(bootstrap, 0, this::executed);
     standings.add(new Standing(reference.stateHash(), bootstrap));
   }
 
@@ -88,7 +88,7 @@ final class Oracle {
     return counts.getOrDefault(what, 0);
   }
 
-  private void happened(String what) {
+  void happened(String what) {
     counts.merge(what, 1, Integer::sum);
   }
 
@@ -302,7 +302,9 @@ final class Oracle {
 
   /** Checks that a peer votes for one candidate in a term, even across crashes. */
   private void sent(PeerId from, Effect.Send send) {
-    if (send.message() instanceof Message.AppendAccepted it) {
+    if (send.message() instanceof Message.AppendEntries it) {
+      checkSent(from, it);
+    } else if (send.message() instanceof Message.AppendAccepted it) {
       acknowledges(from, new Position(it.matchIndex(), it.term()));
     } else if (send.message() instanceof Message.VoteResponse it && it.granted()) {
       PeerId other = votes.putIfAbsent(new Ballot(from, it.term()), send.to());
@@ -314,6 +316,17 @@ final class Oracle {
       require(
           other == null || other.equals(from),
           () -> from + " campaigns in term " + it.term() + " after a vote for " + other);
+    }
+  }
+
+  /** Checks that a message has the entries of the logs, wherever the leader has kept them. */
+  private void checkSent(PeerId from, Message.AppendEntries append) {
+    long previousTerm = append.prevTerm();
+    for (Entry entry : append.entries()) {
+      Identity sent = new Identity(entry, previousTerm);
+      Identity known = entries.getOrDefault(new Position(entry.index(), entry.term()), sent);
+      require(known.equals(sent), () -> from + " sends " + sent + ", but the logs have " + known);
+      previousTerm = entry.term();
     }
   }
 

@@ -52,6 +52,7 @@ final class RaftSimulation {
   private final List<SimulatedClient> clients = new ArrayList<>();
   private final SimulatedOperator operator;
   private final SimulatedFaults faults;
+  private final long maxKeptBytes;
   private long lastRequest;
   private long lastCommand;
 
@@ -60,6 +61,7 @@ final class RaftSimulation {
     scenario = Scenario.drawn(draws);
     network = new Network<>(events, draws.fork(), this::deliver);
     oracle = new Oracle(scenario.founders());
+    maxKeptBytes = draws.pick(List.of(0L, 700L, 100_000L));
     operator = new SimulatedOperator(draws.fork(), scenario.everybody());
     faults = new SimulatedFaults(scenario, events, draws.fork(), network, peers, oracle);
     for (PeerId id : scenario.everybody()) {
@@ -149,7 +151,10 @@ final class RaftSimulation {
   private void compact() {
     if (!up().isEmpty()) {
       SimulatedPeer peer = draws.pick(up());
-      peer.step(new Input.Compact(peer.raft().appliedIndex() - draws.below(10)));
+      peer.compact(peer.raft().appliedIndex() - draws.below(10), maxKeptBytes);
+      if (draws.chance(30)) {
+        peer.step(new Input.PipelineSnapshots());
+      }
     }
     events.after(draws.between(1, scenario.pauses().compactions()), this::compact);
   }

@@ -47,6 +47,7 @@ class RaftSimulationTest {
           "transfers",
           "sessions expired",
           "full logs",
+          "kept segments",
           "erasures");
 
   private final Map<String, Integer> counts = new TreeMap<>();

@@ -17,24 +17,28 @@ import dev.mesh.protocols.raft.log.SnapshotMark;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests roles, membership and recovery of a single replica, as its host sees it. */
 class RaftTest extends SingleReplica {
+  private static FollowerStatus withWholeLog(boolean answers) {
+    FollowerStatus.Lag none = new FollowerStatus.Lag(OptionalLong.of(0), true);
+    return new FollowerStatus(1, 2, answers, answers, Optional.of(none), Optional.empty());
+  }
+
   @Test
   void reportsTheProgressOfFollowers() {
     lead();
-    assertEquals(
-        Map.of(B, new FollowerStatus(1, 2, true, true), C, new FollowerStatus(1, 2, true, true)),
-        raft.followers());
+    assertEquals(Map.of(B, withWholeLog(true), C, withWholeLog(true)), raft.followers());
     timeOut();
     for (int beat = 0; beat < 4; beat++) {
       raft.step(new Input.Receive(B, FIRST_INCARNATION, new Message.AppendAccepted(1, 1, 0)));
       raft.step(new Input.TimerFired(Timer.HEARTBEAT));
     }
     timeOut();
-    assertEquals(new FollowerStatus(1, 2, true, true), raft.followers().get(B));
-    assertEquals(new FollowerStatus(1, 2, false, false), raft.followers().get(C));
+    assertEquals(withWholeLog(true), raft.followers().get(B));
+    assertEquals(withWholeLog(false), raft.followers().get(C));
   }
 
   @Test
@@ -141,10 +145,10 @@ class RaftTest extends SingleReplica {
   @Test
   void compactsOnlyAppliedEntries() {
     lead();
-    raft.step(new Input.Compact(1));
+    raft.step(new Input.Compact(1, 0));
     assertEquals(1, raft.firstIndex());
     raft.step(new Input.Applied(1));
-    raft.step(new Input.Compact(9));
+    raft.step(new Input.Compact(9, 0));
     assertEquals(2, raft.firstIndex());
     assertEquals(0, raft.logBytes());
   }

@@ -14,6 +14,7 @@ import java.util.List;
  *     covers exactly this drift
  * @param maxDelay the longest delay of a message until the first fault changes it
  * @param faultsMillis how long faults occur
+ * @param ballastBytes the size that each snapshot has besides the state
  */
 record Scenario(
     Theme theme,
@@ -23,7 +24,8 @@ record Scenario(
     int driftPercent,
     long maxDelay,
     Pauses pauses,
-    long faultsMillis) {
+    long faultsMillis,
+    int ballastBytes) {
 
   /** The limit of each log. Peers that rarely compact their logs reach it. */
   static final long MAX_LOG_BYTES = 5_000;
@@ -91,7 +93,8 @@ record Scenario(
             draws.pick(List.of(10L, 40L, 150L)),
             draws.pick(List.of(20L, 100L, 400L)),
             60),
-        3_000);
+        3_000,
+        draws.pick(List.of(0, 0, 800)));
   }
 
   private static Scenario shortReigns(SeededRandom draws, Theme theme, int voters) {
@@ -105,7 +108,8 @@ record Scenario(
         drift,
         1 + draws.below(10),
         new Pauses(400, draws.pick(List.of(10L, 40L, 150L)), 10, 60),
-        3_000);
+        3_000,
+        0);
   }
 
   /**
@@ -125,7 +129,8 @@ record Scenario(
         drift,
         1 + draws.below(5),
         new Pauses(500, 150, draws.pick(List.of(100L, 400L, 1_000L)), 10),
-        6_000);
+        6_000,
+        0);
   }
 
   private static List<PeerId> peers(int count) {

@@ -106,8 +106,12 @@ final class SimulatedFaults {
       startAll();
     } else if (draw < 75) {
       cutSome();
-    } else if (draw < 90) {
+    } else if (draw < 85) {
       network.heal();
+    } else if (draw < 90) {
+      Network.Shape shape =
+          new Network.Shape(draws.below(150), draws.pick(List.of(0, 500, 5_000)), draws.below(50));
+      network.setShape(draws.pick(everybody()), draws.pick(everybody()), shape);
     } else {
       network.setFaults(draws.below(40), draws.below(20), 1 + draws.below(60));
       peers.values().forEach(peer -> peer.trouble(1 + draws.below(80), draws.below(20)));

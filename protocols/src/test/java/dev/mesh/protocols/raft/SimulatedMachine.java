@@ -22,12 +22,17 @@ final class SimulatedMachine {
   /** Gets each executed command with the index of its entry. */
   private final BiConsumer<Long, Long> executed;
 
+  private final int ballastBytes;
   private SnapshotMark mark;
   private long hash;
   private ClientSessions sessions = newSessions();
   private ByteArrayOutputStream staged = new ByteArrayOutputStream();
 
-  SimulatedMachine(Membership membership, BiConsumer<Long, Long> executed) {
+  /**
+   * @param ballastBytes the size that each snapshot has besides the state
+   */
+  SimulatedMachine(Membership membership, int ballastBytes, BiConsumer<Long, Long> executed) {
+    this.ballastBytes = ballastBytes;
     this.mark = SnapshotMark.beginning(membership);
     this.executed = executed;
   }
@@ -93,8 +98,8 @@ final class SimulatedMachine {
     Map<String, Bytes> rows = sessions.rows();
     out.i32(rows.size());
     rows.forEach((id, row) -> out.text(id).bytes(row));
-    for (int i = 0; i < mark.index() % LONGEST_PADDING; i++) {
-      out.u8(i);
+    for (int i = 0; i < ballastBytes + mark.index() % LONGEST_PADDING; i++) {
+      out.u8(i % 251);
     }
     return out.done();
   }

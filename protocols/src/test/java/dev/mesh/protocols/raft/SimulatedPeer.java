@@ -17,7 +17,7 @@ import java.util.function.BiConsumer;
 
 /** A replica with a simulated host: disk, state machine, timers and clock run in virtual time. */
 final class SimulatedPeer {
-  private static final int CHUNK = 64;
+  static final int CHUNK = 64;
 
   /** A message with the incarnation of the replica that sent it. */
   record Sent(long incarnation, Message message) {}
@@ -30,6 +30,7 @@ final class SimulatedPeer {
 
   private final PeerId id;
   private final RaftSettings settings;
+  private final int ballastBytes;
   private final EventQueue events;
   private final Network<Sent> network;
   private final Oracle oracle;
@@ -39,6 +40,7 @@ final class SimulatedPeer {
   private long incarnation = Membership.FIRST_INCARNATION;
   private final Map<Timer, Long> timers = new EnumMap<>(Timer.class);
   private final Map<PeerId, Opened> opened = new HashMap<>();
+  private final SimulatedSegments segments = new SimulatedSegments();
   private final Map<Long, Proposal> proposals = new HashMap<>();
   private final BiConsumer<Long, SimulatedCommand.Answer> answers;
 
@@ -83,6 +85,7 @@ final class SimulatedPeer {
       SeededRandom draws) {
     this.id = id;
     this.settings = scenario.settings();
+    this.ballastBytes = scenario.ballastBytes();
     this.events = events;
     this.network = network;
     this.oracle = oracle;
@@ -90,7 +93,7 @@ final class SimulatedPeer {
     Membership founders = scenario.founders();
     Membership bootstrap = founders.isMember(id) ? founders : Membership.NONE;
     this.disk = new SimulatedDisk(bootstrap);
-    this.machine = new SimulatedMachine(bootstrap, oracle::executed);
+    this.machine = new SimulatedMachine(bootstrap, ballastBytes, oracle::executed);
     this.answers = answers;
     long drift = scenario.driftPercent();
     this.clockRate = 100 + draws.pick(List.of(-drift, drift, draws.between(-drift, drift)));
@@ -117,6 +120,15 @@ final class SimulatedPeer {
     return machine;
   }
 
+  long keptBytes() {
+    return segments.bytes();
+  }
+
+  void compact(long index, long maxKeptBytes) {
+    segments.allow(maxKeptBytes);
+    step(new Input.Compact(index, maxKeptBytes));
+  }
+
   long clock() {
     return clockStart + events.now() * clockRate / 100;
   }
@@ -139,6 +151,7 @@ final class SimulatedPeer {
     flushDue = false;
     timers.clear();
     opened.clear();
+    segments.dropUpTo(Long.MAX_VALUE);
     proposals.clear();
     disk.crash(draws);
   }
@@ -147,7 +160,7 @@ final class SimulatedPeer {
   void erase() {
     crash();
     disk = new SimulatedDisk(Membership.NONE);
-    machine = new SimulatedMachine(Membership.NONE, oracle::executed);
+    machine = new SimulatedMachine(Membership.NONE, ballastBytes, oracle::executed);
     incarnation++;
     oracle.erased(id);
     start();
@@ -204,7 +217,7 @@ final class SimulatedPeer {
 
   private void carryOut(Effect effect) {
     if (effect instanceof Effect.Send it) {
-      network.send(id, it.to(), new Sent(incarnation, it.message()));
+      network.send(id, it.to(), new Sent(incarnation, it.message()), sizeOf(it.message()));
     } else if (effect instanceof Effect.Persist it) {
       persist(it);
     } else if (effect instanceof Effect.Apply it) {
@@ -221,9 +234,29 @@ final class SimulatedPeer {
       later(draws.between(0, 5), () -> writeChunk(it));
     } else if (effect instanceof Effect.InstallSnapshot it) {
       atMachine(() -> install(it.mark()));
+    } else if (effect instanceof Effect.KeepSegment it) {
+      segments.add(it.entries());
+    } else if (effect instanceof Effect.ReadSegment it) {
+      later(draws.between(0, 5), () -> readSegment(it));
+    } else if (effect instanceof Effect.DropSegments it) {
+      segments.dropUpTo(it.last());
     } else if (effect instanceof Effect.Proposed it) {
       proposals.put(it.index(), new Proposal(it.id(), it.term()));
     }
+  }
+
+  /** Returns the size of a message's payload; next to a chunk, the rest is nothing. */
+  private static long sizeOf(Message message) {
+    if (message instanceof Message.AppendEntries it) {
+      return it.entries().stream().mapToLong(Entry::size).sum();
+    }
+    return message instanceof Message.InstallSnapshot it ? it.chunk().length() : 0;
+  }
+
+  private void readSegment(Effect.ReadSegment read) {
+    oracle.happened("kept segments");
+    List<Entry> entries = draws.chance(unreadablePercent) ? List.of() : segments.read(read.first());
+    step(new Input.SegmentRead(read.to(), read.first(), entries));
   }
 
   private void persist(Effect.Persist write) {

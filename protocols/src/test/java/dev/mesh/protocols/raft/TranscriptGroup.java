@@ -77,7 +77,7 @@ final class TranscriptGroup {
       case "transfer" ->
           input(id(words, 1), new Input.TransferLeadership(++requests, id(words, 2)));
       case "retire" -> input(id(words, 1), new Input.Retire());
-      case "compact" -> input(id(words, 1), new Input.Compact(number(words, 2)));
+      case "compact" -> input(id(words, 1), new Input.Compact(number(words, 2), 0));
       case "stop-disk" -> member(id(words, 1)).diskStopped = true;
       case "go-disk" -> goDisk(id(words, 1));
       case "deliver" -> deliver(words);

@@ -3,8 +3,11 @@ package dev.mesh.groups;
 import dev.mesh.groups.calls.ClientRequests;
 import dev.mesh.groups.calls.GroupMessage;
 import dev.mesh.groups.calls.GroupSettings;
+import dev.mesh.persistence.machine.directory.FeatureGate;
+import dev.mesh.persistence.raftlog.SegmentFiles;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.raft.Effect;
 import dev.mesh.protocols.raft.Input;
 import dev.mesh.protocols.raft.Raft;
@@ -31,7 +34,7 @@ final class EffectExecutor {
       AdminRequests admins,
       StatusReporter status,
       ServiceRunner service,
-      Build build) {}
+      FeatureGate gate) {}
 
   private final RaftReplica.Parts parts;
   private final Raft raft;
@@ -44,6 +47,8 @@ final class EffectExecutor {
   private final Consumer<Input> core;
   private final Applier applier;
   private final SnapshotTransfers snapshots;
+  private final SegmentFiles segments;
+  private final FeatureGate gate;
 
   /**
    * @param replica sends an event to the replica; may be called from other threads
@@ -62,18 +67,20 @@ final class EffectExecutor {
     this.admins = collaborators.admins();
     this.status = collaborators.status();
     this.service = collaborators.service();
+    this.gate = collaborators.gate();
+    this.segments = new SegmentFiles(parts.storage().store().folder());
     this.replica = replica;
     this.core = core;
     this.applier =
         new Applier(
             parts.storage().machine(),
             clients,
-            collaborators.build(),
+            gate.build(),
             parts.storage().applied().term(),
             () -> replica.tell(new RaftReplica.MachineWritable()));
     this.snapshots =
         new SnapshotTransfers(
-            parts.storage().machine(),
+            parts,
             settings.snapshotChunkBytes(),
             this::markAt,
             input -> replica.tell(new RaftReplica.CoreInput(input)),
@@ -83,6 +90,7 @@ final class EffectExecutor {
   /** Carries out these effects in order, then sends the resulting answers to clients. */
   void execute(List<Effect> effects) {
     effects.forEach(this::execute);
+    snapshots.checkRoom();
     clients.answerQueriesUpTo(raft.appliedIndex());
     clients.sendAnswers();
     boolean serves = raft.role() == Role.LEADER && applier.appliedTerm() == raft.term();
@@ -114,16 +122,36 @@ final class EffectExecutor {
     } else if (effect instanceof Effect.RoleChanged it) {
       onRoleChanged(it);
     } else if (effect instanceof Effect.ReadChunk it) {
-      snapshots.read(it);
+      readChunk(it);
     } else if (effect instanceof Effect.CloseSnapshot it) {
       snapshots.close(it.to());
     } else if (effect instanceof Effect.WriteChunk it) {
       snapshots.write(it);
     } else if (effect instanceof Effect.InstallSnapshot it) {
       install(it.mark());
+    } else if (effect instanceof Effect.KeepSegment it) {
+      segments.add(it.entries());
+    } else if (effect instanceof Effect.ReadSegment it) {
+      replica.tell(
+          new RaftReplica.CoreInput(
+              new Input.SegmentRead(it.to(), it.first(), segments.read(it.first()))));
+    } else if (effect instanceof Effect.DropSegments it) {
+      segments.dropUpTo(it.last());
     } else {
       throw new IllegalStateException("no rule for " + effect);
     }
+  }
+
+  private void readChunk(Effect.ReadChunk wanted) {
+    if (gate.level() >= Build.LEVEL_2) {
+      core.accept(new Input.PipelineSnapshots());
+    }
+    snapshots.read(wanted);
+  }
+
+  /** Returns the replica's status with that of its followers. */
+  GroupStatus status() {
+    return status.withFollowers(snapshots::progress);
   }
 
   private void persist(Effect.Persist persist) {
@@ -178,6 +206,7 @@ final class EffectExecutor {
   }
 
   private void onApplied(long index) {
+    snapshots.onApplied(index);
     core.accept(new Input.Applied(index));
     status.publish();
   }
@@ -193,5 +222,6 @@ final class EffectExecutor {
   void close() {
     service.update(ServiceRunner.NOT_LEADING);
     snapshots.closeAll();
+    segments.close();
   }
 }

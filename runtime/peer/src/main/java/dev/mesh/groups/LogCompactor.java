@@ -16,7 +16,9 @@ import java.util.function.LongSupplier;
  * <ul>
  *   <li>Above {@code log-bytes-in-heap}, the log is compacted. An entry is kept if the state
  *       machine has not stored it yet, or if a follower still needs it.
- *   <li>Above twice this size, slow followers are ignored: they get a snapshot.
+ *   <li>Above twice this size, the entries of slow followers leave the heap as well. A leader keeps
+ *       them on disk for followers that answer, in at most a quarter of the spare space. Other
+ *       followers get a snapshot.
  *   <li>A shorter log may hold values that have been deleted since. So it is also compacted when it
  *       has been above 512 KiB for 15 seconds.
  *   <li>A machine that has had unstored changes for five minutes is asked to store them, because
@@ -26,18 +28,28 @@ import java.util.function.LongSupplier;
 final class LogCompactor {
   private static final long SHORT_LOG_BYTES = 512 << 10;
 
+  private static final long MAX_KEPT_BYTES = 4L << 30;
+
   private final Patience longLog = new Patience(Duration.ofSeconds(15));
   private final Patience unstoredChanges = new Patience(Duration.ofMinutes(5));
   private final LongSupplier nanoClock;
+  private final LongSupplier spareDiskBytes;
   private final Raft raft;
   private final StateMachine machine;
   private final GroupSettings settings;
 
-  LogCompactor(Raft raft, StateMachine machine, GroupSettings settings) {
-    this(raft, machine, settings, System::nanoTime);
+  LogCompactor(
+      Raft raft, StateMachine machine, GroupSettings settings, LongSupplier spareDiskBytes) {
+    this(raft, machine, settings, spareDiskBytes, System::nanoTime);
   }
 
-  LogCompactor(Raft raft, StateMachine machine, GroupSettings settings, LongSupplier nanoClock) {
+  LogCompactor(
+      Raft raft,
+      StateMachine machine,
+      GroupSettings settings,
+      LongSupplier spareDiskBytes,
+      LongSupplier nanoClock) {
+    this.spareDiskBytes = spareDiskBytes;
     this.nanoClock = nanoClock;
     this.raft = raft;
     this.machine = machine;
@@ -77,7 +89,16 @@ final class LogCompactor {
     long stored = machine.storedIndex();
     boolean ignoreFollowers = bytes > 2 * settings.logBytesInHeap();
     long index = ignoreFollowers ? stored : Math.min(stored, slowestFollower(stored));
-    return index >= raft.firstIndex() ? Optional.of(new Input.Compact(index)) : Optional.empty();
+    return index >= raft.firstIndex()
+        ? Optional.of(new Input.Compact(index, maxKeptBytes()))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns a third of the space that is still spare, so a quarter of that space and the kept log.
+   */
+  private long maxKeptBytes() {
+    return Math.min(MAX_KEPT_BYTES, spareDiskBytes.getAsLong() / 3);
   }
 
   private long slowestFollower(long orElse) {

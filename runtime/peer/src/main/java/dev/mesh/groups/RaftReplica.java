@@ -9,6 +9,7 @@ import dev.mesh.groups.calls.LocalReplica;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.raftlog.LogWriter;
+import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
@@ -96,7 +97,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
    *
    * @param applied the last entry that the machine had applied when it was opened
    */
-  record Storage(LogWriter log, StateMachine machine, SnapshotMark applied) {}
+  record Storage(Store store, LogWriter log, StateMachine machine, SnapshotMark applied) {}
 
   private final Parts parts;
   private final Raft raft;
@@ -104,7 +105,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private final RaftTimers timers;
   private final ClientRequests clients;
   private final AdminRequests admins;
-  private final StatusReporter status;
+
   private final LogCompactor compactor;
   private final EffectExecutor effects;
   private boolean flushScheduled;
@@ -126,9 +127,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     this.timers = new RaftTimers(this::onTimer);
     FeatureGate gate = FeatureGate.get(context.getSystem());
     this.clients = new ClientRequests(machine, settings, parts.local(), gate::level);
-    this.status = new StatusReporter(parts);
+
     this.admins = new AdminRequests(parts.self(), raft);
-    this.compactor = new LogCompactor(raft, machine, settings);
+    this.compactor = new LogCompactor(raft, machine, settings, parts.storage().store()::spareBytes);
     this.effects =
         new EffectExecutor(
             parts,
@@ -137,9 +138,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
                 timers,
                 clients,
                 admins,
-                status,
+                new StatusReporter(parts),
                 new ServiceRunner(parts.leaderService(), this::propose),
-                gate.build()),
+                gate),
             self,
             this::step);
     parts.local().open(() -> self.tell(Turn.TAKE_LOCAL_PROPOSALS));
@@ -221,13 +222,13 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         .replyTo()
         .tell(
             isLeader()
-                ? new GroupCall.LeaderStatus(status.withFollowers())
+                ? new GroupCall.LeaderStatus(effects.status())
                 : admins.refusal("this peer does not lead " + parts.group().describe()));
     return this;
   }
 
   private Behavior<GroupMessage> onGetReplicaStatus(GroupCall.GetReplicaStatus request) {
-    request.replyTo().tell(GroupCall.ReplicaStatus.running(status.withFollowers()));
+    request.replyTo().tell(GroupCall.ReplicaStatus.running(effects.status()));
     return this;
   }
 

@@ -20,6 +20,8 @@ final class ReplicaFailures {
     Optional<OutOfMemoryError> memory = Failures.find(thrown, OutOfMemoryError.class);
     if (memory.isPresent()) {
       return ReplicaStop.of(Cause.MEMORY, memory.get().toString());
+    } else if (thrown instanceof SnapshotTransfers.NoRoomException) {
+      return ReplicaStop.of(Cause.NO_ROOM, thrown.getMessage());
     } else if (thrown instanceof RuleFaultException fault) {
       Optional<TaskFaultException> ofLedger = Failures.find(fault, TaskFaultException.class);
       Throwable error = ofLedger.map(Throwable::getCause).orElse(fault.getCause());

@@ -81,6 +81,9 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
    */
   record RemovalConfirmed(GroupId group) implements Command {}
 
+  /** A replica that has failed asks for another try. */
+  record Reopen(GroupId group) implements Command {}
+
   private record ReplicaStopped(GroupId group) implements Command {}
 
   /** A replica has stopped in order to be opened again. */
@@ -210,6 +213,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
         .onMessage(Retire.class, this::onRetire)
         .onMessage(RemovalConfirmed.class, this::onRemovalConfirmed)
         .onMessage(ReplicaStopped.class, this::onReplicaStopped)
+        .onMessage(Reopen.class, this::onReopen)
         .onMessage(Closed.class, this::onClosed)
         .onMessage(Settled.class, this::onSettled)
         .onSignal(ChildFailed.class, this::onChildFailed)
@@ -293,7 +297,11 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
   private Behavior<GroupMessage> unreadable(GroupId group, Throwable cause) {
     ReplicaStop stop = ReplicaFailures.stopFor(cause);
     Finding finding = stop.finding(group, List.of(environment.self()), directory, false);
-    LOG.error("{} -> {}", finding.what(), finding.remedy(), cause);
+    if (stop.cause() == ReplicaStop.Cause.NO_ROOM) {
+      LOG.warn("{} -> {}", finding.what(), finding.remedy());
+    } else {
+      LOG.error("{} -> {}", finding.what(), finding.remedy(), cause);
+    }
     environment.host().onStop(group, Optional.of(finding));
     return UnreadableReplica.create(
         new UnreadableReplica.Parts(
@@ -303,6 +311,13 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
             UnreadableReplica.CHECK_INTERVAL,
             getContext().getSelf(),
             stop));
+  }
+
+  private Behavior<Command> onReopen(Reopen reopen) {
+    if (running.containsKey(reopen.group())) {
+      stop(reopen.group(), new Closed(reopen.group()));
+    }
+    return this;
   }
 
   /**

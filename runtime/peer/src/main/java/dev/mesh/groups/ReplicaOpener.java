@@ -69,7 +69,7 @@ final class ReplicaOpener {
             group,
             environment.self(),
             raft,
-            new RaftReplica.Storage(log, machine, recovered.machine()),
+            new RaftReplica.Storage(environment.store(), log, machine, recovered.machine()),
             transport(group, held.incarnation()),
             local,
             environment.machines().leaderService(group, name, machine),

@@ -3,8 +3,11 @@ package dev.mesh.groups;
 import dev.mesh.persistence.machine.SnapshotReader;
 import dev.mesh.persistence.machine.SnapshotWriter;
 import dev.mesh.persistence.machine.StateMachine;
+import dev.mesh.persistence.machine.StoredState;
+import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.raft.Effect;
+import dev.mesh.protocols.raft.FollowerStatus;
 import dev.mesh.protocols.raft.Input;
 import dev.mesh.protocols.raft.log.SnapshotMark;
 import java.util.HashMap;
@@ -20,8 +23,23 @@ import java.util.function.LongFunction;
  */
 final class SnapshotTransfers {
   /** A snapshot that is open for a follower. */
-  private record Open(SnapshotMark mark, SnapshotReader reader) {}
+  private record Open(SnapshotMark mark, SnapshotReader reader, TransferLog log) {}
 
+  /** The disk has no room for a snapshot beside the state that the snapshot replaces. */
+  static final class NoRoomException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    NoRoomException(long stateBytes) {
+      super(
+          "the disk has no room for a snapshot beside the outdated state of %d MiB"
+              .formatted(stateBytes >> 20));
+    }
+  }
+
+  /** A smaller state is not what fills the disk. */
+  private static final long LARGE_STATE_BYTES = 16L << 20;
+
+  private final RaftReplica.Parts parts;
   private final StateMachine machine;
   private final int chunkBytes;
   private final LongFunction<Optional<SnapshotMark>> markAt;
@@ -38,12 +56,13 @@ final class SnapshotTransfers {
    *     unusable
    */
   SnapshotTransfers(
-      StateMachine machine,
+      RaftReplica.Parts parts,
       int chunkBytes,
       LongFunction<Optional<SnapshotMark>> markAt,
       Consumer<Input> core,
       Consumer<Throwable> onFailure) {
-    this.machine = machine;
+    this.parts = parts;
+    this.machine = parts.storage().machine();
     this.chunkBytes = chunkBytes;
     this.markAt = markAt;
     this.core = core;
@@ -69,7 +88,7 @@ final class SnapshotTransfers {
         reader.close();
         return new Input.ChunkUnavailable(to);
       }
-      snapshot = new Open(mark.get(), reader);
+      snapshot = new Open(mark.get(), reader, new TransferLog(parts, to, reader));
       open.put(to, snapshot);
     }
     if (!snapshot.reader().seek(wanted.offset(), chunkBytes)) {
@@ -77,6 +96,7 @@ final class SnapshotTransfers {
     }
     try {
       SnapshotReader.Chunk chunk = snapshot.reader().read(wanted.offset(), chunkBytes);
+      snapshot.log().onChunk();
       return new Input.ChunkRead(to, snapshot.mark(), wanted.offset(), chunk.bytes(), chunk.last());
     } catch (IllegalArgumentException e) {
       close(to);
@@ -84,9 +104,14 @@ final class SnapshotTransfers {
     }
   }
 
+  Optional<FollowerStatus.Snapshot> progress(PeerId to) {
+    return Optional.ofNullable(open.get(to)).map(it -> it.reader().progress());
+  }
+
   void close(PeerId to) {
     Open closed = open.remove(to);
     if (closed != null) {
+      closed.log().onEnd();
       closed.reader().close();
     }
   }
@@ -100,6 +125,7 @@ final class SnapshotTransfers {
   void write(Effect.WriteChunk wanted) {
     if (wanted.offset() == 0) {
       staged = machine.beginInstall();
+      TransferLog.onReceiving(parts, wanted.mark());
     }
     SnapshotWriter writer = staged;
     if (writer == null) {
@@ -122,6 +148,34 @@ final class SnapshotTransfers {
         .finish(mark.toBytes())
         .thenAccept(index -> core.accept(new Input.SnapshotInstalledInMachine(mark)))
         .exceptionally(this::fail);
+    staged = null;
+  }
+
+  /** Drops a staged snapshot that the log has overtaken. */
+  void onApplied(long index) {
+    if (staged != null && index >= staged.appliedIndex()) {
+      dropStaged();
+    }
+  }
+
+  /**
+   * Gives up a snapshot that has filled the disk, if it could fit in place of the present state.
+   *
+   * @throws NoRoomException to have the replica erased and copied again
+   */
+  void checkRoom() {
+    Store store = parts.storage().store();
+    if (staged != null && store.diskFullReason().isPresent()) {
+      long stateBytes = StoredState.diskBytes(store, parts.group());
+      if (stateBytes >= LARGE_STATE_BYTES) {
+        dropStaged();
+        throw new NoRoomException(stateBytes);
+      }
+    }
+  }
+
+  private void dropStaged() {
+    staged.drop();
     staged = null;
   }
 

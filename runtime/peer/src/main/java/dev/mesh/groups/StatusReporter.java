@@ -6,7 +6,10 @@ import dev.mesh.protocols.directory.GroupStatus.Configuration;
 import dev.mesh.protocols.directory.GroupStatus.LogStatus;
 import dev.mesh.protocols.raft.FollowerStatus;
 import dev.mesh.protocols.raft.Raft;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 
 /** Makes the {@link GroupStatus} of a replica from its Raft core. */
 final class StatusReporter {
@@ -24,8 +27,13 @@ final class StatusReporter {
     parts.statusListener().accept(status(Map.of()));
   }
 
-  GroupStatus withFollowers() {
-    return status(parts.raft().followers());
+  /**
+   * @param snapshots returns the snapshot that is on its way to a follower
+   */
+  GroupStatus withFollowers(Function<PeerId, Optional<FollowerStatus.Snapshot>> snapshots) {
+    Map<PeerId, FollowerStatus> followers = new HashMap<>(parts.raft().followers());
+    followers.replaceAll((peer, follower) -> follower.with(snapshots.apply(peer)));
+    return status(followers);
   }
 
   private GroupStatus status(Map<PeerId, FollowerStatus> followers) {

@@ -29,8 +29,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>Once enough other replicas are up to date, this actor asks the group to remove this peer. The
  * files are then erased, and the peer joins again as a learner that copies the state of the others.
  *
- * <p>Only a damaged replica is replaced. After any other {@link ReplicaStop} the data is sound, and
- * a copy would stop in the same way. The replica then waits for a restart, or for a discard.
+ * <p>A damaged replica is replaced, and so is one whose disk cannot hold a snapshot beside it. The
+ * latter is opened again if the group cannot spare it, because the disk may have room by then.
+ * After any other {@link ReplicaStop} the data is sound, and a copy would stop in the same way. The
+ * replica then waits for a restart, or for a discard.
  *
  * <p>In a mesh of two, the other replica alone cannot elect a leader, so the group cannot repair
  * itself. {@code mesh status} then tells the operator what to do.
@@ -44,6 +46,9 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
    * never depends on a single disk.
    */
   private static final int MIN_OTHER_COPIES = 2;
+
+  /** The number of checks after which a replica that had no room is opened again. */
+  static final int CHECKS_BEFORE_RETRY = 15;
 
   /** A message of this actor to itself. */
   sealed interface Event extends GroupMessage {}
@@ -76,6 +81,7 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
 
   private final TimerScheduler<GroupMessage> timers;
   private final Parts parts;
+  private int checks;
 
   static Behavior<GroupMessage> create(Parts parts) {
     return Behaviors.setup(
@@ -87,9 +93,13 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
     super(context);
     this.timers = timers;
     this.parts = parts;
-    if (parts.stop().cause() == ReplicaStop.Cause.DAMAGE) {
+    if (parts.stop().cause() == ReplicaStop.Cause.DAMAGE || lacksRoom()) {
       checkLater();
     }
+  }
+
+  private boolean lacksRoom() {
+    return parts.stop().cause() == ReplicaStop.Cause.NO_ROOM;
   }
 
   private void checkLater() {
@@ -137,6 +147,8 @@ final class UnreadableReplica extends AbstractBehavior<GroupMessage> {
           .pipeToSelf(
               parts.admin().reconfigure(parts.group(), withoutSelf),
               (index, failure) -> failure == null ? Tick.CHECK : new Checked(Optional.empty()));
+    } else if (lacksRoom() && ++checks >= CHECKS_BEFORE_RETRY) {
+      parts.manager().tell(new ReplicaManager.Reopen(parts.group()));
     } else {
       checkLater();
     }

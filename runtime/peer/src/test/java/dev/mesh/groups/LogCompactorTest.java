@@ -61,7 +61,7 @@ class LogCompactorTest {
             settings.raft(),
             log.recovered(ReplicaOpener.appliedMark(machine, log)),
             bound -> 0);
-    return new LogCompactor(raft, machine, settings, () -> now.toNanos());
+    return new LogCompactor(raft, machine, settings, () -> 3_000, () -> now.toNanos());
   }
 
   @Test
@@ -70,7 +70,7 @@ class LogCompactorTest {
     assertFalse(compactor.isNeeded());
     now = Duration.ofSeconds(15);
     assertTrue(compactor.isNeeded());
-    assertEquals(Optional.of(new Input.Compact(1)), compactor.nextCompaction());
+    assertEquals(Optional.of(new Input.Compact(1, 1_000)), compactor.nextCompaction());
     assertFalse(compactor.isNeeded());
   }
 

@@ -98,7 +98,7 @@ abstract class ThreeReplicas {
                     GROUP,
                     self,
                     raft,
-                    new RaftReplica.Storage(wrap.apply(log), machine, recovered.machine()),
+                    new RaftReplica.Storage(store, wrap.apply(log), machine, recovered.machine()),
                     transportOf(self),
                     local,
                     Optional.empty(),

@@ -116,4 +116,17 @@ class UnreadableReplicaTest {
     start(new Group(Set.of())).tell(new ConfirmRemoval(5, manager.ref()));
     manager.expectMessage(new ReplicaManager.RemovalConfirmed(GROUP));
   }
+
+  @Test
+  void givesUpAnOutdatedStateOnlyIfTheGroupCanSpareIt() {
+    ReplicaStop noRoom = ReplicaStop.of(Cause.NO_ROOM, "why");
+    Group needy = new Group(Set.of());
+
+    start(new Group(Set.of(B)), noRoom);
+    manager.expectMessage(new ReplicaManager.RemovalConfirmed(GROUP));
+    start(needy, noRoom);
+    manager.expectMessage(new ReplicaManager.Reopen(GROUP));
+
+    assertEquals(Membership.of(List.of(A, B, SELF)), needy.members);
+  }
 }

@@ -13,6 +13,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.PbftJson;
 import dev.mesh.http.route.Route;
+import dev.mesh.protocols.raft.FollowerStatus;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -108,6 +109,15 @@ final class ConsensusRoutes {
     put(json, "match", member.match());
     put(json, "applied", member.applied());
     put(json, "lag", member.lag());
+    member.follower().flatMap(FollowerStatus::lag).ifPresent(it -> put(json, "lagMs", it.millis()));
+    member
+        .follower()
+        .flatMap(FollowerStatus::snapshot)
+        .ifPresent(
+            it ->
+                json.putObject("snapshot")
+                    .put("sentBytes", it.sentBytes())
+                    .put("percent", it.percent()));
   }
 
   private static void put(ObjectNode json, String field, OptionalLong value) {

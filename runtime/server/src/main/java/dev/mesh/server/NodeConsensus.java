@@ -88,7 +88,8 @@ final class NodeConsensus implements ConsensusApi {
         member.reachable(),
         member.match(),
         member.applied(),
-        member.lag());
+        member.lag(),
+        member.follower());
   }
 
   @Override

@@ -3,13 +3,16 @@ package dev.mesh.multijvm.chaos.soak;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.chaos.soak.SoakMesh.Peer;
 import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.multijvm.support.Voters;
 import dev.mesh.testkit.ChildJvm;
+import dev.mesh.testkit.LinkQuality;
 import dev.mesh.testkit.TestClient;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +20,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -27,7 +31,16 @@ final class Faults {
   private static final List<Long> CLOCK_JUMPS_SECONDS =
       List.of(-86_400L, -3_600L, -30L, 30L, 3_600L, 31_536_000L);
 
+  private static final long FAST = 12_500_000;
+  private static final LinkQuality FAR = new LinkQuality(Duration.ofMillis(35), FAST, 0);
+  private static final List<LinkQuality> SLOW_LINKS =
+      List.of(
+          new LinkQuality(Duration.ofMillis(250), FAST, 0), new LinkQuality(FAR.delay(), 8_000, 0));
+  private static final List<LinkQuality> LOSSY_LINKS =
+      List.of(new LinkQuality(FAR.delay(), FAST, 0.05), new LinkQuality(FAR.delay(), FAST, 0.4));
+
   private final SoakMesh mesh;
+  private final Backlog backlog;
   private final Findings findings;
   private final Random random;
   private final Deque<Kind> deck = new ArrayDeque<>();
@@ -37,6 +50,9 @@ final class Faults {
     KILL(SoakMesh.ELDERS),
     FREEZE(1),
     CUT(1),
+    SLOW_LINK(1),
+    LOSSY_LINK(1),
+    LONG_ABSENCE(SoakMesh.ELDERS),
     CLOCK_JUMP(1),
     NEW_ADDRESS(SoakMesh.ELDERS),
     REPLACED_DISK(SoakMesh.ELDERS),
@@ -60,7 +76,8 @@ final class Faults {
    */
   record Injected(String description, List<Integer> healthy, Findings.Work repair) {}
 
-  Faults(SoakMesh mesh, Findings findings, long seed) {
+  Faults(SoakMesh mesh, Findings findings, Backlog backlog, long seed) {
+    this.backlog = backlog;
     this.mesh = mesh;
     this.findings = findings;
     this.random = new Random(seed);
@@ -88,6 +105,9 @@ final class Faults {
       case KILL -> kill(plan.victims().subList(0, 1 + random.nextInt(2)));
       case FREEZE -> freeze(plan.victims().subList(0, 1 + random.nextInt(2)));
       case CUT -> cut(plan.victims());
+      case SLOW_LINK -> degrade(victim, SLOW_LINKS);
+      case LOSSY_LINK -> degrade(victim, LOSSY_LINKS);
+      case LONG_ABSENCE -> outrun(plan.victims());
       case CLOCK_JUMP -> jumpClock(mesh.peer(victim));
       case NEW_ADDRESS -> move(victim);
       case REPLACED_DISK -> replaceDisk(victim);
@@ -139,6 +159,58 @@ final class Faults {
   private Injected cutOff(List<Integer> victims) {
     mesh.cut(victims, without(victims));
     return new Injected(names(victims) + " cut off", without(victims), mesh::heal);
+  }
+
+  private Injected degrade(int victim, List<LinkQuality> variants) {
+    LinkQuality quality = variants.get(random.nextInt(variants.size()));
+    mesh.degrade(victim, quality);
+    return new Injected(
+        mesh.peer(victim).name() + " behind " + quality, without(List.of(victim)), mesh::heal);
+  }
+
+  /**
+   * Kills a replica of the ledger until the log has moved on. The peer returns over a long link.
+   */
+  private Injected outrun(List<Integer> victims) throws IOException {
+    Set<String> voters = mesh.peer(0).process().client().voters().get(ledger());
+    int victim =
+        victims.stream()
+            .filter(it -> voters.contains(mesh.peer(it).process().client().id()))
+            .findFirst()
+            .orElseThrow();
+    Injected killed = kill(List.of(victim));
+    backlog.renew();
+    long before = snapshotsReceived(victim);
+    return new Injected(
+        killed.description() + " while the backlog is renewed",
+        killed.healthy(),
+        () -> {
+          mesh.degrade(victim, FAR);
+          try {
+            killed.repair().run();
+            mesh.awaitHealthy();
+            findings.count("snapshots after a long absence", snapshotsReceived(victim) - before);
+          } finally {
+            mesh.heal();
+          }
+        });
+  }
+
+  private int ledger() {
+    JsonNode groups = mesh.peer(0).process().client().get("/v1/consensus").body();
+    return groups.findParents("name").stream()
+        .filter(it -> it.path("name").asText().equals("$tasks"))
+        .findFirst()
+        .orElseThrow()
+        .path("group")
+        .asInt();
+  }
+
+  private long snapshotsReceived(int peer) throws IOException {
+
+    return Files.readAllLines(mesh.peer(peer).log()).stream()
+        .filter(it -> it.contains("receives a snapshot"))
+        .count();
   }
 
   private Injected jumpClock(Peer peer) throws IOException {

@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigRenderOptions;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.testkit.ApplicationStarter;
+import dev.mesh.testkit.LinkQuality;
 import dev.mesh.testkit.PeerAddress;
 import dev.mesh.testkit.PeerLogs;
 import dev.mesh.testkit.PeerProcess;
@@ -55,7 +56,7 @@ final class SoakMesh implements AutoCloseable {
   private int names;
 
   /** A peer, and the number of founders that it expects. */
-  record Peer(PeerProcess process, Machine machine, int expect) {
+  record Peer(PeerProcess process, Machine machine, int expect, Path log) {
     String name() {
       return process.name();
     }
@@ -79,15 +80,16 @@ final class SoakMesh implements AutoCloseable {
     if (number >= ELDERS) {
       machine.mountSmallDisk();
     }
+    Path log = PeerLogs.of(ChaosSoak.NAME, name);
     PeerProcess process =
         new PeerProcess(
             name,
-            PeerLogs.of(ChaosSoak.NAME, name),
+            log,
             PeerAddress.local(Ports.free()),
             effects,
             number == 0 ? List.of() : machine.commandPrefix(),
             List.of("up", "--config=" + folder.resolve(name + ".conf")));
-    Peer peer = new Peer(process, machine, expect);
+    Peer peer = new Peer(process, machine, expect, log);
     hosts.put(peer, freeHosts.remove());
     return peer;
   }
@@ -147,6 +149,11 @@ final class SoakMesh implements AutoCloseable {
     for (int one : some) {
       others.forEach(other -> network.cut(hosts.get(peer(one)), hosts.get(peer(other))));
     }
+  }
+
+  /** Degrades all links of a peer. */
+  void degrade(int one, LinkQuality quality) {
+    peers.forEach(other -> network.degrade(hosts.get(peer(one)), hosts.get(other), quality));
   }
 
   void heal() {

@@ -34,6 +34,7 @@ final class SoakRun {
   private final Findings findings;
   private final Random random;
   private final Faults faults;
+  private final Backlog backlog;
   private final TaskLoad tasks;
   private final LockLoad locks;
   private final List<Resources> resources;
@@ -43,7 +44,8 @@ final class SoakRun {
     this.mesh = mesh;
     this.findings = findings;
     this.random = new Random(seed);
-    this.faults = new Faults(mesh, findings, random.nextLong());
+    this.backlog = new Backlog(mesh, random.nextLong());
+    this.faults = new Faults(mesh, findings, backlog, random.nextLong());
     this.tasks = new TaskLoad(mesh, findings, effects, random.nextLong());
     this.locks = new LockLoad(mesh, findings, random.nextLong());
     this.resources =
@@ -85,6 +87,7 @@ final class SoakRun {
   /** Injects every kind of fault once, and goes on until the duration has passed. */
   private void run(Duration duration) {
     tasks.start();
+    backlog.renew();
     Instant end = Instant.now().plus(duration);
     boolean hasRecovered = true;
     while (hasRecovered
@@ -95,6 +98,7 @@ final class SoakRun {
     findings.attempt("the locks", locks::finish);
     findings.attempt("the tasks", tasks::finish);
     if (hasRecovered) {
+      findings.attempt("the backlog", backlog::check);
       rounds.forEach(round -> findings.attempt("the old writes", () -> checkAgain(round)));
     }
     if (hasRecovered && duration.compareTo(MIN_LEVEL_RUN) >= 0) {

@@ -51,6 +51,7 @@ public record GroupOverview(
    * @param applied the last entry that the member's state machine has applied
    * @param lag the number of the leader's entries that come after {@code match}
    * @param stop why the replica has stopped, if it has
+   * @param follower the leader's view of the member; empty for the leader, and without a leader
    */
   public record Member(
       PeerId peer,
@@ -60,7 +61,13 @@ public record GroupOverview(
       OptionalLong match,
       OptionalLong applied,
       OptionalLong lag,
-      Optional<ReplicaStop> stop) {}
+      Optional<ReplicaStop> stop,
+      Optional<FollowerStatus> follower) {
+    /** Returns whether the member is so far behind its leader that it would hold up a majority. */
+    public boolean isBehind() {
+      return follower.filter(it -> !it.canStandIn(it.matchIndex() + lag.orElse(0))).isPresent();
+    }
+  }
 
   /** The role of a member in its group. */
   public enum MemberRole {
@@ -120,7 +127,8 @@ public record GroupOverview(
           none,
           none,
           none,
-          answer.get().stopOfAnyBuild());
+          answer.get().stopOfAnyBuild(),
+          Optional.empty());
     }
     Optional<Long> match = leader.flatMap(it -> matchOf(peer, it));
     return new Member(
@@ -131,7 +139,8 @@ public record GroupOverview(
         optional(match),
         optional(status.map(it -> it.log().appliedIndex())),
         optional(match.map(index -> leader.orElseThrow().log().lastIndex() - index)),
-        Optional.empty());
+        Optional.empty(),
+        leader.map(it -> it.followers().get(peer)));
   }
 
   private static Optional<MemberRole> role(

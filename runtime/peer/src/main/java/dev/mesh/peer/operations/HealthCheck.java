@@ -35,12 +35,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Asks all peers and replicas for their condition, and finds out what is wrong. Thread-safe. */
 public final class HealthCheck {
-  /**
-   * A voter that lacks more than this many log entries counts as behind. Under load, a few entries
-   * are always missing.
-   */
-  private static final long MAX_LAG = 1000;
-
   private final PeerId self;
   private final OpenCalls calls;
   private final PeerRefs refs;
@@ -99,7 +93,8 @@ public final class HealthCheck {
       }
     }
     return Diagnosis.of(mesh, checks, groups.stream().map(HealthCheck::check).toList())
-        .withCauses(StoppedReplicas.findings(mesh, groups), stalls);
+        .withCauses(StoppedReplicas.findings(mesh, groups), stalls)
+        .with(SnapshotsUnderWay.findings(groups));
   }
 
   /** Returns why a ledger makes no progress, unless a lack of peers explains it. */
@@ -160,7 +155,7 @@ public final class HealthCheck {
   }
 
   private static boolean isUpToDate(Member voter) {
-    return isRunning(voter) && voter.lag().orElse(0) <= MAX_LAG;
+    return isRunning(voter) && !voter.isBehind();
   }
 
   private static boolean isRunning(Member voter) {

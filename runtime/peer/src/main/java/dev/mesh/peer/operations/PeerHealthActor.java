@@ -138,7 +138,9 @@ public final class PeerHealthActor {
           Optional.of(
               new Finding(
                   "%s is read-only: %s".formatted(state.self(), condition.detail()),
-                  "check its network and the peers that it does not reach; it recovers by itself"));
+                  store.diskFullReason().isPresent()
+                      ? "free space on its disk; it then recovers by itself"
+                      : "check its network and the peers that it does not reach; it recovers by itself"));
     };
   }
 

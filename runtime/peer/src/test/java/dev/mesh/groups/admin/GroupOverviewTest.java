@@ -86,7 +86,9 @@ class GroupOverviewTest {
         OptionalLong.of(match),
         applied,
         OptionalLong.of(lag),
-        Optional.empty());
+        Optional.empty(),
+        Optional.of(new FollowerStatus(match, 0, true, true))
+            .filter(any -> role != MemberRole.LEADER));
   }
 
   @Test

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.groups.admin.GroupOverview;
+import dev.mesh.groups.admin.GroupOverview.Member;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
@@ -26,9 +27,11 @@ import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.ReplicaStop;
 import dev.mesh.protocols.directory.ReplicaStop.Cause;
+import dev.mesh.protocols.raft.FollowerStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,7 +112,9 @@ class HealthCheckTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = "DAMAGE", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource(
+      names = {"DAMAGE", "NO_ROOM"},
+      mode = EnumSource.Mode.EXCLUDE)
   void neverAdvisesGivingUpSoundData(Cause cause) {
     ReplicaStop stop = ReplicaStop.of(cause, "why");
 
@@ -143,5 +148,61 @@ class HealthCheckTest {
         diagnose(MESH, leaderless(running(A, 9), running(B, 9), silent(C)), stall)
             .stalls()
             .keySet());
+  }
+
+  private static Diagnosis withFollower(long entriesBehind, FollowerStatus follower) {
+    Member c =
+        new Member(
+            C,
+            Optional.of(GroupOverview.MemberRole.FOLLOWER),
+            true,
+            true,
+            OptionalLong.of(follower.matchIndex()),
+            OptionalLong.of(1),
+            OptionalLong.of(entriesBehind),
+            Optional.empty(),
+            Optional.of(follower));
+    return diagnose(MESH, group(LEDGER, Optional.of(A), running(A, 9), running(B, 9), c));
+  }
+
+  private static FollowerStatus behind(long millis, boolean isInReach) {
+    return new FollowerStatus(
+        5,
+        6,
+        true,
+        false,
+        Optional.of(new FollowerStatus.Lag(OptionalLong.of(millis), isInReach)),
+        Optional.empty());
+  }
+
+  @Test
+  void judgesAFollowerByTimeAndByTheReachOfTheLog() {
+    Optional<String> risk = Optional.of("Raft group 2 would have 1 of 3 copies left, and needs 2");
+
+    assertEquals(Optional.empty(), withFollower(50_000, behind(3_000, true)).stopRisk());
+    assertEquals(risk, withFollower(1, behind(3_150, true)).stopRisk());
+    assertEquals(risk, withFollower(1, behind(0, false)).stopRisk());
+    assertEquals(risk, withFollower(1, new FollowerStatus(5, 6, true, false)).stopRisk());
+    assertEquals(
+        Optional.empty(), withFollower(1, new FollowerStatus(5, 6, true, true)).stopRisk());
+  }
+
+  @Test
+  void showsASnapshotAndWhetherTheLogWillFollow() {
+    Optional<FollowerStatus.Snapshot> sent =
+        Optional.of(new FollowerStatus.Snapshot(412 << 20, 40));
+
+    assertEquals(
+        List.of(
+            new Finding(
+                "c gets a snapshot of Raft group 2: 412 MiB, about 40%",
+                "wait until it has caught up")),
+        withFollower(4, behind(9_000, true).with(sent)).warnings());
+    assertTrue(
+        withFollower(4, behind(9_000, false).with(sent))
+            .warnings()
+            .get(0)
+            .remedy()
+            .contains("another snapshot will follow"));
   }
 }

@@ -35,16 +35,26 @@ final class Replicas {
         NONE,
         OptionalLong.of(applied),
         NONE,
+        Optional.empty(),
         Optional.empty());
   }
 
   static Member silent(PeerId peer) {
-    return new Member(peer, Optional.empty(), true, false, NONE, NONE, NONE, Optional.empty());
+    return new Member(
+        peer, Optional.empty(), true, false, NONE, NONE, NONE, Optional.empty(), Optional.empty());
   }
 
   static Member stopped(PeerId peer, ReplicaStop stop) {
     return new Member(
-        peer, Optional.of(MemberRole.UNREADABLE), true, true, NONE, NONE, NONE, Optional.of(stop));
+        peer,
+        Optional.of(MemberRole.UNREADABLE),
+        true,
+        true,
+        NONE,
+        NONE,
+        NONE,
+        Optional.of(stop),
+        Optional.empty());
   }
 
   /** Returns a replica whose rule has thrown on the task t. */

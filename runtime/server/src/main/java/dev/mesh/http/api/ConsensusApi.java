@@ -3,6 +3,7 @@ package dev.mesh.http.api;
 import dev.mesh.events.Offence;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.raft.FollowerStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -88,6 +89,7 @@ public interface ConsensusApi {
    * @param match the index up to which the member has stored the leader's log
    * @param applied the index of the last entry that the member's state machine has applied
    * @param lag the number of the leader's entries that the member is not known to hold
+   * @param follower the leader's view of the member
    */
   record Member(
       String id,
@@ -96,7 +98,8 @@ public interface ConsensusApi {
       boolean reachable,
       OptionalLong match,
       OptionalLong applied,
-      OptionalLong lag) {}
+      OptionalLong lag,
+      Optional<FollowerStatus> follower) {}
 
   /**
    * The result of a change.
