@@ -13,6 +13,7 @@ import dev.mesh.protocols.raft.log.SnapshotMark;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -39,6 +40,9 @@ final class SnapshotTransfers {
   /** A smaller state is not what fills the disk. */
   private static final long LARGE_STATE_BYTES = 16L << 20;
 
+  /** A disk that is full for less time may only hold the input of a compaction. */
+  private static final long FULL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private final RaftReplica.Parts parts;
   private final StateMachine machine;
   private final int chunkBytes;
@@ -46,6 +50,10 @@ final class SnapshotTransfers {
   private final Consumer<Input> core;
   private final Consumer<Throwable> onFailure;
   private final Map<PeerId, Open> open = new HashMap<>();
+
+  /** When the disk last had room for the staged snapshot. */
+  private long hadRoomNanos;
+
   private SnapshotWriter staged; // null while nothing is staged
 
   /**
@@ -125,6 +133,7 @@ final class SnapshotTransfers {
   void write(Effect.WriteChunk wanted) {
     if (wanted.offset() == 0) {
       staged = machine.beginInstall();
+      hadRoomNanos = System.nanoTime();
       TransferLog.onReceiving(parts, wanted.mark());
     }
     SnapshotWriter writer = staged;
@@ -165,7 +174,11 @@ final class SnapshotTransfers {
    */
   void checkRoom() {
     Store store = parts.storage().store();
-    if (staged != null && store.diskFullReason().isPresent()) {
+    if (staged == null) {
+      return;
+    } else if (store.diskFullReason().isEmpty()) {
+      hadRoomNanos = System.nanoTime();
+    } else if (System.nanoTime() - hadRoomNanos >= FULL_NANOS) {
       long stateBytes = StoredState.diskBytes(store, parts.group());
       if (stateBytes >= LARGE_STATE_BYTES) {
         dropStaged();
