@@ -7,9 +7,9 @@ import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.memory.Change;
+import dev.mesh.peer.operations.LeaderWarnings;
 import dev.mesh.peer.operations.MajorityRecovery;
 import dev.mesh.peer.operations.OperatorServices;
-import dev.mesh.peer.status.LeaderWarnings;
 import dev.mesh.peer.status.PbftOverview;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
@@ -93,7 +93,8 @@ final class NodeConsensus implements ConsensusApi {
         member.reachable(),
         member.match(),
         member.applied(),
-        member.lag());
+        member.lag(),
+        member.follower());
   }
 
   @Override
