@@ -13,7 +13,6 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.PbftJson;
 import dev.mesh.http.route.Route;
-import dev.mesh.protocols.raft.FollowerStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -137,10 +136,9 @@ final class ConsensusRoutes {
     put(json, "match", member.match());
     put(json, "applied", member.applied());
     put(json, "lag", member.lag());
-    member.follower().flatMap(FollowerStatus::lag).ifPresent(it -> put(json, "lagMs", it.millis()));
+    put(json, "lagMs", member.lagMillis());
     member
-        .follower()
-        .flatMap(FollowerStatus::snapshot)
+        .snapshot()
         .ifPresent(
             it ->
                 json.putObject("snapshot")

@@ -20,10 +20,12 @@ import dev.mesh.protocols.directory.ForgetImpact;
 import dev.mesh.protocols.leaders.LeaderPolicy;
 import dev.mesh.protocols.leaders.Weakness;
 import dev.mesh.protocols.pbft.PbftStatus;
+import dev.mesh.protocols.raft.FollowerStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -94,7 +96,15 @@ final class NodeConsensus implements ConsensusApi {
         member.match(),
         member.applied(),
         member.lag(),
-        member.follower());
+        member
+            .follower()
+            .flatMap(FollowerStatus::lag)
+            .map(FollowerStatus.Lag::millis)
+            .orElse(OptionalLong.empty()),
+        member
+            .follower()
+            .flatMap(FollowerStatus::snapshot)
+            .map(it -> new Snapshot(it.sentBytes(), it.percent())));
   }
 
   @Override

@@ -27,13 +27,38 @@ final class FakeConsensus implements ConsensusApi {
   @Override
   public CompletionStage<List<Group>> groups() {
     Member a =
-        new Member("a", Optional.of("leader"), true, true, at(12), at(11), at(0), Optional.empty());
+        new Member(
+            "a",
+            Optional.of("leader"),
+            true,
+            true,
+            at(12),
+            at(11),
+            at(0),
+            UNKNOWN,
+            Optional.empty());
     Member b =
         new Member(
-            "b", Optional.of("follower"), true, false, at(7), UNKNOWN, at(5), Optional.empty());
+            "b",
+            Optional.of("follower"),
+            true,
+            false,
+            at(7),
+            UNKNOWN,
+            at(5),
+            UNKNOWN,
+            Optional.empty());
     Member c =
         new Member(
-            "c", Optional.of("learner"), false, true, UNKNOWN, at(2), UNKNOWN, Optional.empty());
+            "c",
+            Optional.of("learner"),
+            false,
+            true,
+            UNKNOWN,
+            at(2),
+            UNKNOWN,
+            UNKNOWN,
+            Optional.empty());
     return CompletableFuture.completedStage(
         List.of(
             new Group(

@@ -3,7 +3,6 @@ package dev.mesh.http.api;
 import dev.mesh.events.Offence;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.PbftStatus;
-import dev.mesh.protocols.raft.FollowerStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -98,7 +97,8 @@ public interface ConsensusApi {
    * @param match the index up to which the member has stored the leader's log
    * @param applied the index of the last entry that the member's state machine has applied
    * @param lag the number of the leader's entries that the member is not known to hold
-   * @param follower the leader's view of the member
+   * @param lagMillis how long the member takes to get those entries
+   * @param snapshot the snapshot that is on its way to the member
    */
   record Member(
       String id,
@@ -108,7 +108,11 @@ public interface ConsensusApi {
       OptionalLong match,
       OptionalLong applied,
       OptionalLong lag,
-      Optional<FollowerStatus> follower) {}
+      OptionalLong lagMillis,
+      Optional<Snapshot> snapshot) {}
+
+  /** The progress of a snapshot; {@code percent} is an estimate. */
+  record Snapshot(long sentBytes, int percent) {}
 
   /** The operators' choices of leaders, and the peers that leaders avoid. */
   record Leaders(Optional<String> preferredZone, List<Pin> pinned, List<Avoided> avoided) {
