@@ -42,6 +42,11 @@ final class ActorKeys {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
 
+  /** Returns the part at the end of a key. */
+  static int part(byte[] key) {
+    return ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES);
+  }
+
   private static ByteBuffer begin(byte kind, String id, int more) {
     byte[] utf8 = id.getBytes(StandardCharsets.UTF_8);
     if (utf8.length > MAX_ID) {

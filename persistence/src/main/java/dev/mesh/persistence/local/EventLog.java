@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 public final class EventLog {
   private static final byte EVENT = 'E';
   private static final byte HIGHEST = 'H';
+  private static final byte DELETED_TO = 'D';
   private static final int VERSION = 1;
 
   /**
@@ -49,6 +50,7 @@ public final class EventLog {
   private static final class Numbers {
     long highest; // number of the last event that is stored or being written
     long used; // like highest, but rejected events count, too
+    long deletedTo; // end of the latest deletion, which may still be under way
     int writing; // writes under way
   }
 
@@ -127,10 +129,10 @@ public final class EventLog {
     synchronized (known) {
       Numbers numbers = known.get(id);
       if (numbers == null || numbers.writing == 0) {
-        return CompletableFuture.completedStage(readHighest(id));
+        return CompletableFuture.completedStage(read(HIGHEST, id));
       }
     }
-    return store.write(new Batch(), Durability.ORDERED).thenApply(done -> readHighest(id));
+    return store.write(new Batch(), Durability.ORDERED).thenApply(done -> read(HIGHEST, id));
   }
 
   /**
@@ -138,13 +140,14 @@ public final class EventLog {
    * Stops after {@code max} events. Blocks.
    */
   void replay(String id, long from, long to, long max, Replay replay) {
-    if (max < 1 || from > to) {
+    long first = Math.max(from, read(DELETED_TO, id) + 1); // skips the tombstones
+    if (max < 1 || first > to) {
       return;
     }
     long[] left = {max};
     store.scan(
         Keyspace.EVENTS,
-        ActorKeys.of(EVENT, id, from),
+        ActorKeys.of(EVENT, id, first),
         ActorKeys.of(EVENT, id, to + 1),
         (key, record) -> {
           replay.event(ActorKeys.number(key), key, record);
@@ -152,15 +155,27 @@ public final class EventLog {
         });
   }
 
-  /** Deletes all events up to {@code number}. Their sequence numbers are not reused. */
+  /**
+   * Deletes all events up to {@code number}. Their sequence numbers are not reused. A deletion
+   * begins where the previous one has ended, so that no two overlap.
+   */
   CompletionStage<Void> deleteTo(String id, long number) {
-    Batch batch =
-        new Batch()
-            .deleteRange(
-                Keyspace.EVENTS,
-                ActorKeys.of(EVENT, id, 0),
-                ActorKeys.of(EVENT, id, Math.max(0, number) + 1));
-    return store.write(batch, Durability.SYNCED);
+    Numbers numbers = numbers(id);
+    long stored = read(DELETED_TO, id);
+    synchronized (known) {
+      long from = Math.max(stored, numbers.deletedTo) + 1;
+      long to = Math.min(number, numbers.highest);
+      Batch batch = new Batch(); // if empty, it waits for the deletions under way
+      if (from <= to) {
+        batch.deleteNumbered(Keyspace.EVENTS, from, to + 1, it -> ActorKeys.of(EVENT, id, it));
+        batch.put(Keyspace.EVENTS, ActorKeys.of(DELETED_TO, id), sealed(to));
+        numbers.deletedTo = to;
+      }
+      numbers.writing++;
+      return store
+          .write(batch, Durability.SYNCED)
+          .whenComplete((written, failure) -> settle(numbers));
+    }
   }
 
   private Numbers numbers(String id) {
@@ -171,7 +186,7 @@ public final class EventLog {
       }
     }
     Numbers read = new Numbers(); // read outside the lock, so as not to block the writer thread
-    read.highest = readHighest(id);
+    read.highest = read(HIGHEST, id);
     read.used = read.highest;
     synchronized (known) {
       Numbers earlier = known.putIfAbsent(id, read);
@@ -179,16 +194,17 @@ public final class EventLog {
     }
   }
 
-  private long readHighest(String id) {
-    byte[] key = ActorKeys.of(HIGHEST, id);
+  /** Returns an actor's stored number of this kind, 0 if it has none. */
+  private long read(byte kind, String id) {
+    byte[] key = ActorKeys.of(kind, id);
     byte[] record = store.get(Keyspace.EVENTS, key);
     return record == null
         ? 0
         : Records.open(record, VERSION, store, Keyspace.EVENTS, key).getLong();
   }
 
-  private static byte[] sealed(long highest) {
-    ByteBuffer record = Records.begin(Long.BYTES).putLong(highest);
+  private static byte[] sealed(long number) {
+    ByteBuffer record = Records.begin(Long.BYTES).putLong(number);
     return Records.seal(VERSION, record);
   }
 }

@@ -108,11 +108,15 @@ final class SnapshotRecords {
     return store.write(batch, Durability.SYNCED);
   }
 
-  private static void addDelete(Batch batch, String id, long number) {
+  private void addDelete(Batch batch, String id, long number) {
     batch.delete(Keyspace.SNAPSHOTS, ActorKeys.of(HEAD, id, number));
-    batch.deleteRange(
-        Keyspace.SNAPSHOTS,
-        ActorKeys.of(PART, id, number, 0),
-        ActorKeys.of(PART, id, number + 1, 0));
+    byte[] last =
+        store.lastKey(
+            Keyspace.SNAPSHOTS,
+            ActorKeys.of(PART, id, number, 0),
+            ActorKeys.of(PART, id, number + 1, 0));
+    int parts = last == null ? 0 : ActorKeys.part(last) + 1;
+    batch.deleteNumbered(
+        Keyspace.SNAPSHOTS, 0, parts, part -> ActorKeys.of(PART, id, number, (int) part));
   }
 }

@@ -6,6 +6,7 @@ import dev.mesh.persistence.store.Records;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import java.nio.ByteBuffer;
+import java.util.function.LongFunction;
 
 /**
  * The changes that one log entry makes to the state of a group. The state machine chooses the keys,
@@ -37,9 +38,14 @@ public final class GroupChanges {
     batch.delete(Keyspace.MACHINE, storeKey(key));
   }
 
-  /** Deletes every key in {@code [from, to)}. */
+  /** Deletes every key in {@code [from, to)}. {@link Batch#deleteRange} says what that costs. */
   public void deleteRange(byte[] from, byte[] to) {
     batch.deleteRange(Keyspace.MACHINE, storeKey(from), storeKey(to));
+  }
+
+  /** Deletes the keys with the numbers in {@code [from, to)}, see {@link Batch#deleteNumbered}. */
+  public void deleteNumbered(long from, long to, LongFunction<byte[]> key) {
+    batch.deleteNumbered(Keyspace.MACHINE, from, to, number -> storeKey(key.apply(number)));
   }
 
   Batch batch() {

@@ -3,10 +3,13 @@ package dev.mesh.persistence.machine;
 import dev.mesh.protocols.Bytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 
 /**
  * Gives a {@link MachinePart} the newest values of its rows. A changed row is kept here until its
@@ -42,6 +45,22 @@ public final class WriteBackCache {
   public Bytes get(byte[] key) {
     Row row = rows.get(Bytes.wrap(key));
     return row == null ? store.get(key) : row.value;
+  }
+
+  /**
+   * Returns the keys in {@code [from, to)}, and may add some that were just deleted. Looks at every
+   * cached row, so it suits a cache with few changes.
+   */
+  public Set<Bytes> keysIn(byte[] from, byte[] to) {
+    Set<Bytes> keys = new HashSet<>();
+    store.scan(from, to, false, (key, value) -> keys.add(Bytes.wrap(key)));
+    for (Bytes key : rows.keySet()) {
+      byte[] bytes = key.toArray();
+      if (Arrays.compareUnsigned(from, bytes) <= 0 && Arrays.compareUnsigned(bytes, to) < 0) {
+        keys.add(key);
+      }
+    }
+    return keys;
   }
 
   /** Stores a value. It is visible to {@link #get} at once. */

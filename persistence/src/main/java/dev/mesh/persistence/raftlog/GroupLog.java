@@ -72,13 +72,14 @@ final class GroupLog implements LogWriter {
    * contains the mark and a copy of the Raft term and vote.
    */
   private Batch dropFront(SnapshotMark mark, long markBatch) {
+    long oldFirst = onDisk.peekFirst().number();
     while (onDisk.peekFirst().number() < markBatch
         && onDisk.peekFirst().lastIndex() <= mark.index()) {
       onDisk.removeFirst();
     }
     long first = onDisk.peekFirst().number();
     return new Batch()
-        .deleteRange(Keyspace.LOGS, frames.batchKey(0), frames.batchKey(first))
+        .deleteNumbered(Keyspace.LOGS, oldFirst, first, frames::batchKey)
         .put(Keyspace.LOGS, frames.headKey(), frames.head(new LogFrames.Head(first, mark.index())));
   }
 

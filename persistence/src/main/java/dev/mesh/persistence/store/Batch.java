@@ -2,6 +2,7 @@ package dev.mesh.persistence.store;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
 
 /**
  * Changes that are written atomically, in the order in which they were added. Not thread-safe.
@@ -10,6 +11,9 @@ import java.util.List;
 public final class Batch {
   private static final int OVERHEAD = 16;
   private static final byte[] NOTHING = {};
+
+  /** Up to this many numbered keys are deleted one by one. */
+  private static final int MAX_SINGLE_DELETIONS = 64;
 
   private final List<Change> changes = new ArrayList<>(4);
   private long bytes;
@@ -44,9 +48,30 @@ public final class Batch {
     return add(Kind.DELETE, keyspace, key, NOTHING);
   }
 
-  /** Deletes all keys in {@code [from, to)}. */
+  /**
+   * Deletes all keys in {@code [from, to)}. Begin where the previous deletion has ended: RocksDB
+   * splits overlapping ranges, so n ranges with a common start cost n * n / 2 entries outside the
+   * heap. Each range also makes the next read sort all unflushed ranges again, so frequent
+   * deletions use {@link #deleteNumbered}.
+   */
   public Batch deleteRange(Keyspace keyspace, byte[] from, byte[] to) {
     return add(Kind.DELETE_RANGE, keyspace, from, to);
+  }
+
+  /**
+   * Deletes the keys with the numbers in {@code [from, to)}: a few one by one, and many as a range.
+   *
+   * @param key returns the key of a number. The keys must sort like their numbers, with no other
+   *     key between them
+   */
+  public Batch deleteNumbered(Keyspace keyspace, long from, long to, LongFunction<byte[]> key) {
+    if (to - from > MAX_SINGLE_DELETIONS) {
+      return deleteRange(keyspace, key.apply(from), key.apply(to));
+    }
+    for (long number = from; number < to; number++) {
+      delete(keyspace, key.apply(number));
+    }
+    return this;
   }
 
   public boolean isEmpty() {

@@ -25,6 +25,10 @@ final class RocksOptions implements AutoCloseable {
   private static final long INFO_LOG_BYTES = 1 << 20;
   private static final int INFO_LOGS = 2;
 
+  // RocksDB advises a flush before range deletions pile up in a memtable. The limit also holds
+  // while the write-ahead log is replayed, where releases have left thousands that overlap.
+  private static final int MAX_UNFLUSHED_RANGE_DELETIONS = 500;
+
   // Makes RocksDB refuse a closed write-ahead log that is missing or has become shorter.
   // Given as a property, because the Java API has no setter for this option.
   private static final Properties VERIFY_LOGS = new Properties();
@@ -56,6 +60,7 @@ final class RocksOptions implements AutoCloseable {
     family =
         ColumnFamilyOptions.getColumnFamilyOptionsFromProps(COMPACT_DELETIONS)
             .setWriteBufferSize(settings.writeBufferBytes())
+            .setMemtableMaxRangeDeletions(MAX_UNFLUSHED_RANGE_DELETIONS)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setTableFormatConfig(
                 new BlockBasedTableConfig()

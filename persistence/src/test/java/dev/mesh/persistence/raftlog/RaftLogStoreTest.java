@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.persistence.store.Batch;
+import dev.mesh.persistence.store.DeletedRanges;
 import dev.mesh.persistence.store.Keyspace;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.Store.Durability;
@@ -112,6 +113,31 @@ class RaftLogStoreTest {
     LogWriter writer = logs.open(GROUP, record -> {});
     append(writer, 1, written.toArray(LogRecord[]::new));
     assertEquals(written, read());
+  }
+
+  @Test
+  void theDeletionsOfCompactionsDoNotOverlap() {
+    DeletedRanges ranges = new DeletedRanges();
+    long index = 0;
+    for (int start = 0; start < 2; start++) {
+      try (Store watched = Store.open(temp.resolve("watched"), StoreFixtures.settings(), ranges)) {
+        LogWriter writer = new RaftLogStore(watched, MESH).open(GROUP, record -> {});
+        long batch = 0;
+        for (int length : new int[] {70, 3, 70}) {
+          for (int left = length; left > 0; left--) {
+            index++;
+            writer.append(++batch, List.of(entries(index, index, 1)), failure -> {});
+          }
+          append(writer, ++batch, vote(1, A), compactedTo(index, 1));
+        }
+        watched.writeNow(new Batch());
+        List<byte[]> keys = new ArrayList<>();
+        watched.scan(Keyspace.LOGS, new byte[] {0}, new byte[] {-1}, (key, row) -> keys.add(key));
+        assertEquals(2, keys.size(), "the head and the last batch");
+      }
+    }
+    assertEquals(4, ranges.count());
+    assertEquals(1, ranges.depth());
   }
 
   @Test

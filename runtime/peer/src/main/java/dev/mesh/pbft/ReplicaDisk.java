@@ -17,9 +17,9 @@ import java.util.Set;
 
 /**
  * The {@link DiskRecord}s of one replica in the peer's store. A record's key consists of the
- * group's id, the sequence number and the kind of record.
+ * group's id, the sequence number and the kind of record. Not thread-safe.
  */
-record ReplicaDisk(Store store, Bytes groupId) {
+final class ReplicaDisk {
   private static final int VERSION = 1;
   private static final Bytes PREFIX = Bytes.utf8("pbft/");
   private static final Bytes AFTER_PREFIX = Bytes.utf8("pbft0");
@@ -29,6 +29,17 @@ record ReplicaDisk(Store store, Bytes groupId) {
    * others.
    */
   private static final long END = -1;
+
+  private final Store store;
+  private final Bytes groupId;
+
+  /** No record has a lower sequence number. Deletions begin here, so that they do not overlap. */
+  private long lowest;
+
+  ReplicaDisk(Store store, Bytes groupId) {
+    this.store = store;
+    this.groupId = groupId;
+  }
 
   /** Returns the ids of all groups that have records. */
   static Set<Bytes> groupIds(Store store) {
@@ -69,8 +80,10 @@ record ReplicaDisk(Store store, Bytes groupId) {
           Keyspace.META,
           key(record.sequence()).constant(record.kind()).done().toArray(),
           Records.seal(VERSION, value));
+      lowest = Math.min(lowest, record.sequence());
       if (record.kind() == DiskRecord.Kind.STABLE) {
-        batch.deleteRange(Keyspace.META, firstKey(0), firstKey(record.sequence()));
+        batch.deleteRange(Keyspace.META, firstKey(lowest), firstKey(record.sequence()));
+        lowest = record.sequence();
       }
     }
     store.write(batch, Store.Durability.SYNCED, onSynced);

@@ -97,6 +97,12 @@ final class JournalKeys {
     return save(SNAPSHOT, persistenceId, key, 0).array();
   }
 
+  /** Reads a key from {@link #snapshot}. */
+  static SnapshotKey keyOfSnapshot(byte[] key) {
+    ByteBuffer in = ByteBuffer.wrap(key).position(key.length - 3 * Long.BYTES);
+    return new SnapshotKey(in.getLong(), new UUID(in.getLong(), in.getLong()));
+  }
+
   /** Returns the first key of the snapshots at {@code seqNr}. */
   static byte[] snapshotsFrom(String persistenceId, long seqNr) {
     return snapshot(persistenceId, new SnapshotKey(seqNr, LOWEST));
@@ -104,11 +110,6 @@ final class JournalKeys {
 
   static byte[] part(String persistenceId, SnapshotKey key, int part) {
     return save(SNAPSHOT_PART, persistenceId, key, Integer.BYTES).putInt(part).array();
-  }
-
-  /** Returns the first key of the parts of snapshots at {@code seqNr}. */
-  static byte[] partsFrom(String persistenceId, long seqNr) {
-    return part(persistenceId, new SnapshotKey(seqNr, LOWEST), 0);
   }
 
   /** Returns the smallest key that is greater than {@code key}. */

@@ -4,6 +4,7 @@ import dev.mesh.persistence.machine.GroupChanges;
 import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.MachinePart;
 import dev.mesh.persistence.machine.NameTooLongException;
+import dev.mesh.persistence.machine.WriteBackCache;
 import dev.mesh.persistence.machine.journal.JournalAnswer.Status;
 import dev.mesh.protocols.Bytes;
 import java.util.List;
@@ -37,6 +38,9 @@ public final class JournalMachine implements MachinePart {
   private final CommitOrder order;
   private final JournalQueries queries;
 
+  /** The rows of the complete snapshots, which say how many parts there are to delete. */
+  private final WriteBackCache snapshots;
+
   /** Opens the journal in {@code store}. The journal of a new group is empty. */
   public JournalMachine(GroupStore store) {
     this(store, CACHED_ACTORS);
@@ -46,6 +50,7 @@ public final class JournalMachine implements MachinePart {
     this.actors = new ActorStates(store, cachedActors);
     this.order = new CommitOrder(store);
     this.queries = new JournalQueries(store);
+    this.snapshots = new WriteBackCache(store);
   }
 
   @Override
@@ -72,6 +77,7 @@ public final class JournalMachine implements MachinePart {
   public void onCommitted(long writeNumber) {
     actors.onCommitted(writeNumber);
     order.onCommitted(writeNumber);
+    snapshots.onCommitted(writeNumber);
   }
 
   @Override
@@ -83,6 +89,7 @@ public final class JournalMachine implements MachinePart {
   public void reset() {
     actors.reset();
     order.reset();
+    snapshots.reset();
   }
 
   private JournalAnswer apply(JournalCommand command, GroupChanges changes) {
@@ -222,8 +229,7 @@ public final class JournalMachine implements MachinePart {
     }
     long to = Math.min(delete.toSeqNr(), actor.highestSeqNr);
     if (to > actor.deletedTo) {
-      changes.deleteRange(
-          JournalKeys.event(id, actor.deletedTo + 1), JournalKeys.event(id, to + 1));
+      changes.deleteNumbered(actor.deletedTo + 1, to + 1, seqNr -> JournalKeys.event(id, seqNr));
       actor.deletedTo = to;
       actors.markChanged(id);
     }
@@ -268,7 +274,7 @@ public final class JournalMachine implements MachinePart {
   private static void beginSave(
       JournalCommand.SaveSnapshotPart save, ActorState actor, GroupChanges changes) {
     if (actor.nextPart < actor.parts) {
-      deleteParts(save.persistenceId(), actor.save, changes);
+      deleteParts(save.persistenceId(), actor.save, actor.parts, changes);
     }
     actor.save = save.key();
     actor.nextPart = 0;
@@ -276,34 +282,48 @@ public final class JournalMachine implements MachinePart {
   }
 
   /** Makes the snapshot visible and deletes any other snapshot with the same sequence number. */
-  private static void endSave(JournalCommand.SaveSnapshotPart save, GroupChanges changes) {
+  private void endSave(JournalCommand.SaveSnapshotPart save, GroupChanges changes) {
     String id = save.persistenceId();
-    SnapshotKey key = save.key();
-    changes.deleteRange(
-        JournalKeys.snapshotsFrom(id, key.seqNr()), JournalKeys.snapshotsFrom(id, key.seqNr() + 1));
-    changes.put(
-        JournalKeys.snapshot(id, key), new StoredSnapshot(save.timestamp(), save.of()).encode());
-    changes.deleteRange(JournalKeys.partsFrom(id, key.seqNr()), JournalKeys.part(id, key, 0));
-    changes.deleteRange(
-        JournalKeys.after(JournalKeys.part(id, key, save.of() - 1)),
-        JournalKeys.partsFrom(id, key.seqNr() + 1));
+    long seqNr = save.key().seqNr();
+    for (Bytes row :
+        snapshots.keysIn(
+            JournalKeys.snapshotsFrom(id, seqNr), JournalKeys.snapshotsFrom(id, seqNr + 1))) {
+      SnapshotKey other = JournalKeys.keyOfSnapshot(row.toArray());
+      if (!other.equals(save.key())) {
+        deleteSnapshot(id, other, changes);
+      }
+    }
+    snapshots.put(
+        JournalKeys.snapshot(id, save.key()),
+        new StoredSnapshot(save.timestamp(), save.of()).encode(),
+        changes);
   }
 
-  private static Status deleteSnapshots(
+  private Status deleteSnapshots(
       JournalCommand.DeleteSnapshots delete, ActorState actor, GroupChanges changes) {
     if (delete.epoch() != actor.epoch) {
       return Status.FENCED;
     }
     for (SnapshotKey key : delete.keys()) {
-      changes.delete(JournalKeys.snapshot(delete.persistenceId(), key));
-      deleteParts(delete.persistenceId(), key, changes);
+      deleteSnapshot(delete.persistenceId(), key, changes);
+      if (key.equals(actor.save) && actor.nextPart < actor.parts) {
+        deleteParts(delete.persistenceId(), key, actor.parts, changes);
+      }
     }
     return Status.DONE;
   }
 
-  private static void deleteParts(String id, SnapshotKey key, GroupChanges changes) {
-    changes.deleteRange(
-        JournalKeys.part(id, key, 0),
-        JournalKeys.after(JournalKeys.part(id, key, Integer.MAX_VALUE)));
+  /** Deletes a complete snapshot, if it exists. */
+  private void deleteSnapshot(String id, SnapshotKey key, GroupChanges changes) {
+    byte[] row = JournalKeys.snapshot(id, key);
+    Bytes stored = snapshots.get(row);
+    if (stored != null) {
+      snapshots.delete(row, changes);
+      deleteParts(id, key, StoredSnapshot.decode(stored).parts(), changes);
+    }
+  }
+
+  private static void deleteParts(String id, SnapshotKey key, int parts, GroupChanges changes) {
+    changes.deleteNumbered(0, parts, part -> JournalKeys.part(id, key, (int) part));
   }
 }

@@ -8,11 +8,9 @@ import dev.mesh.persistence.machine.journal.JournalQuery.IdsPage;
 import dev.mesh.persistence.machine.journal.JournalQuery.SnapshotInfo;
 import dev.mesh.persistence.machine.journal.JournalQuery.SnapshotsPage;
 import dev.mesh.protocols.Bytes;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * Answers {@link JournalQuery}s from the stored state, each from one frozen view. Thread-safe.
@@ -105,11 +103,7 @@ final class JournalQueries {
   }
 
   private static SnapshotInfo info(byte[] key, StoredSnapshot stored) {
-    ByteBuffer in = ByteBuffer.wrap(key);
-    int seqNrAt = key.length - 3 * Long.BYTES;
-    UUID saveId = new UUID(in.getLong(seqNrAt + Long.BYTES), in.getLong(seqNrAt + 2 * Long.BYTES));
-    return new SnapshotInfo(
-        new SnapshotKey(in.getLong(seqNrAt), saveId), stored.timestamp(), stored.parts());
+    return new SnapshotInfo(JournalKeys.keyOfSnapshot(key), stored.timestamp(), stored.parts());
   }
 
   private static IdsPage ids(GroupView view, JournalQuery.PersistenceIds query) {
