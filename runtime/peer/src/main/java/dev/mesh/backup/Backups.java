@@ -13,11 +13,14 @@ import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,16 +31,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Coordinates a backup, on the peer that receives the operator's request. It reads each group's
  * commit index first, so the backup contains every write that was acknowledged before the backup
- * began. Stages fail with {@link ReplicatedLogException}. Thread-safe.
+ * began. From feature level 2 on, it is a {@link ConsistentCut}. Stages fail with {@link
+ * ReplicatedLogException}. Thread-safe.
  */
 public record Backups(
     OpenCalls calls,
@@ -51,10 +58,27 @@ public record Backups(
    */
   public static final Duration TIMEOUT = Duration.ofSeconds(75);
 
+  private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
+  private static final int MAX_STARTS = 3;
+
   public CompletionStage<Manifest> begin() {
+    return begin(MAX_STARTS);
+  }
+
+  /** Begins again if a group was created meanwhile, because the others may depend on that group. */
+  private CompletionStage<Manifest> begin(int starts) {
     return readDirectory()
         .thenCompose(
-            directory -> operations.overview().thenCompose(groups -> begin(directory, groups)));
+            directory -> operations.overview().thenCompose(groups -> copy(directory, groups)))
+        .thenCompose(
+            manifest -> {
+              if (manifest.isPresent()) {
+                return CompletableFuture.completedStage(manifest.get());
+              } else if (starts == 1) {
+                throw refusal("a Raft group has just been created");
+              }
+              return begin(starts - 1);
+            });
   }
 
   private CompletionStage<Directory> readDirectory() {
@@ -68,39 +92,110 @@ public record Backups(
             });
   }
 
-  private CompletionStage<Manifest> begin(Directory directory, List<GroupOverview> overview) {
+  /** Makes the checkpoints. Returns empty if they lack a group. */
+  private CompletionStage<Optional<Manifest>> copy(
+      Directory directory, List<GroupOverview> overview) {
     if (overview.size() < directory.groups().size()) {
-      throw refusal("a Raft group has just been created");
+      return CompletableFuture.completedStage(Optional.empty());
     }
-    Set<PeerId> sources = new LinkedHashSet<>(List.of(state.self()));
-    String id = UUID.randomUUID().toString();
-    return Stages.each(overview.subList(1, overview.size()), group -> plan(group, sources))
-        .thenCompose(
-            plan -> createCheckpoints(id, plan).thenCompose(files -> manifest(id, plan, files)));
+    Checkpoints checkpoints = new Checkpoints(overview.subList(1, overview.size()));
+    if (directory.levels().current() < Build.LEVEL_2) {
+      LOG.warn(
+          "At feature level 1, a backup copies the Raft groups at different instants, so a restore may lack tasks that schedules submit meanwhile; finish the upgrade, and back up again");
+      return checkpoints
+          .readIndexes()
+          .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::create));
+    }
+    return new ConsistentCut(checkpoints)
+        .make()
+        .thenApply(
+            cut ->
+                cut.orElseThrow(
+                    () ->
+                        refusal(
+                            "the Raft groups did not all stand still long enough; a peer or its disk may be slow")))
+        .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::listFiles))
+        .whenComplete(
+            (manifest, failure) -> {
+              if (failure != null) {
+                end(checkpoints.id);
+              }
+            });
   }
 
   /** Reads the level after the checkpoints exist, because it may have risen in the meantime. */
-  private CompletionStage<Manifest> manifest(
-      String id, List<Manifest.Group> plan, List<Manifest.StoreFile> files) {
-    return readDirectory()
-        .thenApply(
-            now ->
-                new Manifest(
-                    id, now.slicedGroups(), now.levels().current(), plan, Map.of(), files));
+  private CompletionStage<Optional<Manifest>> manifest(
+      String id,
+      List<Manifest.Group> plan,
+      Function<List<Manifest.Group>, CompletionStage<List<Manifest.StoreFile>>> files) {
+    return files
+        .apply(plan)
+        .thenCompose(
+            found ->
+                readDirectory()
+                    .thenApply(
+                        now ->
+                            now.groups().size() > plan.size() + 1
+                                ? Optional.empty()
+                                : Optional.of(
+                                    new Manifest(
+                                        id,
+                                        now.slicedGroups(),
+                                        now.levels().current(),
+                                        plan,
+                                        Map.of(),
+                                        found))));
   }
 
-  /**
-   * Reads the commit index of a group, and chooses the peer to copy the group from. Adds that peer
-   * to {@code sources}.
-   */
-  private CompletionStage<Manifest.Group> plan(GroupOverview group, Set<PeerId> sources) {
-    PeerId source = chooseSource(group, sources);
-    sources.add(source);
-    return log.get()
-        .readIndex(group.group())
-        .thenApply(
-            index ->
-                new Manifest.Group(group.group().value(), group.name(), index, source.value()));
+  /** The checkpoints of one backup, at the peers that its groups are copied from. */
+  private final class Checkpoints implements ConsistentCut.Steps {
+    private final String id = UUID.randomUUID().toString();
+    private final List<GroupOverview> groups;
+    private final Map<GroupId, PeerId> sources = new HashMap<>();
+
+    Checkpoints(List<GroupOverview> groups) {
+      this.groups = groups;
+      Set<PeerId> chosen = new LinkedHashSet<>(List.of(state.self()));
+      for (GroupOverview group : groups) {
+        PeerId source = chooseSource(group, chosen);
+        chosen.add(source);
+        sources.put(group.group(), source);
+      }
+    }
+
+    @Override
+    public CompletionStage<List<Manifest.Group>> readIndexes() {
+      return Stages.each(
+          groups,
+          it ->
+              log.get()
+                  .readIndex(it.group())
+                  .thenApply(
+                      index ->
+                          new Manifest.Group(
+                              it.group().value(),
+                              it.name(),
+                              index,
+                              sources.get(it.group()).value())));
+    }
+
+    @Override
+    public CompletionStage<?> checkpoint(List<Manifest.Group> plan) {
+      return askSources(plan, (own, replyTo) -> new CheckpointActor.Cut(id, own, replyTo));
+    }
+
+    @Override
+    public void hold(Duration limit) {
+      tellAll(new CheckpointActor.Hold(limit.toMillis()));
+    }
+
+    CompletionStage<List<Manifest.StoreFile>> listFiles(List<Manifest.Group> plan) {
+      return askSources(plan, (own, replyTo) -> new CheckpointActor.ListFiles(id, replyTo));
+    }
+
+    CompletionStage<List<Manifest.StoreFile>> create(List<Manifest.Group> plan) {
+      return askSources(plan, (own, replyTo) -> new CheckpointActor.Create(id, own, replyTo));
+    }
   }
 
   /**
@@ -119,14 +214,15 @@ public record Backups(
         .orElseThrow(() -> refusal("no replica of %s answers".formatted(group.group().describe())));
   }
 
-  private CompletionStage<List<Manifest.StoreFile>> createCheckpoints(
-      String id, List<Manifest.Group> plan) {
+  /** Sends each source a request for its own groups, and returns the files in the answers. */
+  private CompletionStage<List<Manifest.StoreFile>> askSources(
+      List<Manifest.Group> plan,
+      BiFunction<List<Manifest.Group>, ActorRef<Answer>, CheckpointActor.Command> request) {
     Map<PeerId, List<Manifest.Group>> bySource =
         plan.stream().collect(Collectors.groupingBy(it -> new PeerId(it.peer())));
     return Stages.each(
             bySource.keySet(),
-            peer ->
-                ask(peer, replyTo -> new CheckpointActor.Create(id, bySource.get(peer), replyTo)))
+            peer -> ask(peer, replyTo -> request.apply(bySource.get(peer), replyTo)))
         .thenApply(done -> done.stream().flatMap(it -> it.files().stream()).toList());
   }
 
@@ -171,9 +267,11 @@ public record Backups(
 
   /** Tells the peers to delete their checkpoints. */
   public void end(String id) {
-    state
-        .registry()
-        .forEach(peer -> actorAt(peer).ifPresent(it -> it.tell(new CheckpointActor.Delete(id))));
+    tellAll(new CheckpointActor.Delete(id));
+  }
+
+  private void tellAll(CheckpointActor.Command message) {
+    state.registry().forEach(peer -> actorAt(peer).ifPresent(it -> it.tell(message)));
   }
 
   private Optional<ActorRef<CheckpointActor.Command>> actorAt(PeerId peer) {

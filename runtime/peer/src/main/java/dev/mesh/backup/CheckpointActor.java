@@ -1,6 +1,7 @@
 package dev.mesh.backup;
 
 import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.groups.calls.ProposalHold;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.PrivateFiles;
@@ -34,9 +35,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Command> {
   private static final Duration IDLE_TIME = Duration.ofMinutes(10);
-  private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
-  private static final int MAX_RETRIES = 100;
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(10);
+  private static final int MAX_RETRIES = 1000;
   private static final int CHUNK_BYTES = 256 * 1024;
+  private static final String GONE = "it has restarted, or another backup has begun";
 
   public sealed interface Command {}
 
@@ -44,15 +46,34 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
    * Makes a checkpoint once this peer has applied each group's log up to the index given in {@code
    * groups}.
    */
+  private sealed interface Request extends Command {
+    String backup();
+
+    List<Manifest.Group> groups();
+
+    ActorRef<Answer> replyTo();
+  }
+
+  /** Makes a checkpoint, and answers with its files. */
   record Create(String backup, List<Manifest.Group> groups, ActorRef<Answer> replyTo)
-      implements Command, WireMessage {}
+      implements Request, WireMessage {}
+
+  /** Makes a checkpoint, and answers without reading its files. Needs feature level 2. */
+  record Cut(String backup, List<Manifest.Group> groups, ActorRef<Answer> replyTo)
+      implements Request, WireMessage {}
+
+  /** Asks for the files of the latest {@link Cut}. Needs feature level 2. */
+  record ListFiles(String backup, ActorRef<Answer> replyTo) implements Command, WireMessage {}
+
+  /** Begins a {@link ProposalHold}, or ends it if the limit is 0. Needs feature level 2. */
+  record Hold(long limitMillis) implements Command, WireMessage {}
 
   record Read(String backup, String file, long offset, ActorRef<Answer> replyTo)
       implements Command, WireMessage {}
 
   record Delete(String backup) implements Command, WireMessage {}
 
-  private record Retry(Create create, int count) implements Command {}
+  private record Retry(Request request, int count) implements Command {}
 
   /**
    * The files of a new checkpoint, a chunk of a file, or the reason why there is neither. A read
@@ -88,20 +109,37 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Create.class, it -> onCreate(it, 0))
-        .onMessage(Retry.class, it -> onCreate(it.create(), it.count()))
+        .onMessage(Request.class, it -> onRequest(it, 0))
+        .onMessage(Retry.class, it -> onRequest(it.request(), it.count()))
+        .onMessage(ListFiles.class, it -> answer(it.replyTo(), () -> listFiles(it.backup())))
+        .onMessage(Hold.class, this::onHold)
         .onMessage(Read.class, it -> answer(it.replyTo(), () -> read(it)))
         .onMessage(Delete.class, this::onDelete)
         .build();
   }
 
-  private Behavior<Command> onCreate(Create create, int retries) {
-    if (retries < MAX_RETRIES && !create.groups().stream().allMatch(this::hasApplied)) {
+  private Behavior<Command> onRequest(Request request, int retries) {
+    if (retries < MAX_RETRIES && !isReadyFor(request)) {
       getContext()
-          .scheduleOnce(RETRY_INTERVAL, getContext().getSelf(), new Retry(create, retries + 1));
+          .scheduleOnce(RETRY_INTERVAL, getContext().getSelf(), new Retry(request, retries + 1));
       return this;
     }
-    return answer(create.replyTo(), () -> checkpoint(create));
+    return answer(request.replyTo(), () -> checkpoint(request));
+  }
+
+  private Behavior<Command> onHold(Hold request) {
+    ProposalHold hold = ProposalHold.get(getContext().getSystem());
+    if (request.limitMillis() > 0) {
+      hold.begin(Duration.ofMillis(request.limitMillis()));
+    } else {
+      hold.end();
+    }
+    return this;
+  }
+
+  /** A restore reads the directory from the checkpoint, too. */
+  private boolean isReadyFor(Request request) {
+    return state.directory().isFounded() && request.groups().stream().allMatch(this::hasApplied);
   }
 
   private boolean hasApplied(Manifest.Group group) {
@@ -111,14 +149,23 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
         .isPresent();
   }
 
-  private Answer checkpoint(Create create) throws IOException {
-    if (!create.groups().stream().allMatch(this::hasApplied)) {
+  private Answer checkpoint(Request request) throws IOException {
+    if (!isReadyFor(request)) {
       throw new IOException("its replicas lag behind");
     }
     onDelete(new Delete(backup));
-    backup = create.backup();
+    backup = request.backup();
     PrivateFiles.createFolder(folder.getParent());
     store.checkpoint(folder);
+    return request instanceof Create
+        ? listFiles(backup)
+        : new Answer(List.of(), Bytes.EMPTY, Optional.empty());
+  }
+
+  private Answer listFiles(String wanted) throws IOException {
+    if (!wanted.equals(backup)) {
+      throw new IOException(GONE);
+    }
     try (Stream<Path> paths = Files.list(folder)) {
       for (Path path : paths.toList()) {
         String name = path.getFileName().toString();
@@ -134,7 +181,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
 
   private Answer read(Read read) throws IOException {
     if (!read.backup().equals(backup) || !files.containsKey(read.file())) {
-      throw new IOException("it has restarted, or another backup has begun");
+      throw new IOException(GONE);
     }
     StoreFile file = files.get(read.file());
     if (read.offset() > file.bytes()) {

@@ -6,6 +6,7 @@ import dev.mesh.groups.calls.GroupMessage;
 import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.groups.calls.LocalReplica;
+import dev.mesh.groups.calls.ProposalHold;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.raftlog.LogWriter;
@@ -23,6 +24,7 @@ import dev.mesh.protocols.raft.log.SnapshotMark;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -107,6 +109,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private final StatusReporter status;
   private final LogCompactor compactor;
   private final EffectExecutor effects;
+  private final BooleanSupplier isHeld;
   private boolean flushScheduled;
   private boolean stopped;
 
@@ -126,6 +129,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     this.timers = new RaftTimers(this::onTimer);
     FeatureGate gate = FeatureGate.get(context.getSystem());
     this.clients = new ClientRequests(machine, settings, parts.local(), gate::level);
+    ProposalHold hold = ProposalHold.get(context.getSystem());
+    Runnable onHoldEnded = () -> self.tell(Turn.FLUSH);
+    this.isHeld = () -> isLeader() && hold.defers(onHoldEnded);
     this.status = new StatusReporter(parts);
     this.admins = new AdminRequests(parts.self(), raft);
     this.compactor = new LogCompactor(raft, machine, settings);
@@ -336,7 +342,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private void flush() {
     compactor.nextCompaction().ifPresent(raft::step);
     raft.step(new Input.DiskBusy(parts.storage().log().busyReason()));
-    clients.takeBatches().forEach(raft::step);
+    if (!isHeld.getAsBoolean()) {
+      clients.takeBatches().forEach(raft::step);
+    }
     effects.execute(raft.flush());
   }
 
