@@ -1,8 +1,6 @@
 package dev.mesh.multijvm.chaos;
 
-import com.typesafe.config.ConfigFactory;
 import dev.mesh.multijvm.support.TestMesh;
-import dev.mesh.persistence.Slices;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.testkit.TestPeer;
 import java.time.Duration;
@@ -21,8 +19,6 @@ final class Leaders {
   /** The peer number that means "no peer". */
   static final int NONE = -1;
 
-  private static final int GROUPS =
-      ConfigFactory.defaultReference().getInt("mesh.replication.groups");
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private final TestMesh mesh;
@@ -34,7 +30,14 @@ final class Leaders {
    */
   Leaders(TestMesh mesh, String namespace) {
     this.mesh = mesh;
-    this.group = Slices.groupOf("memory/" + namespace, GROUPS);
+    this.group =
+        new GroupId(
+            mesh.peer(0)
+                .client()
+                .get("/v1/memory/" + namespace + "?usage=true")
+                .body()
+                .path("group")
+                .asInt());
     this.ids = mesh.peers().stream().map(peer -> peer.client().id()).toList();
   }
 

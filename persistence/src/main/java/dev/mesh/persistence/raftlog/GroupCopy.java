@@ -61,6 +61,11 @@ public final class GroupCopy {
     }
   }
 
+  /** Returns the store from which the group is read. */
+  public StoreReader source() {
+    return source;
+  }
+
   public long index() {
     return stateIndex + entries.size();
   }

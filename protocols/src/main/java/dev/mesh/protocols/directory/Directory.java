@@ -212,10 +212,15 @@ public record Directory(
     return discards.stream().filter(it -> it.ledger().equals(ledger)).toList();
   }
 
-  /** Returns this directory for a mesh that is founded or restored at a feature level. */
+  /** Returns this directory for a mesh that is founded at a feature level. */
   public Directory startingAt(int level) {
+    return startingAt(level, level);
+  }
+
+  /** Returns this directory for a restored mesh, which keeps its {@link FeatureLevels#origin}. */
+  public Directory startingAt(int level, int origin) {
     return new Directory(
-        version, slicedGroups, peers, groups, FeatureLevels.at(level), ledgerReplicas);
+        version, slicedGroups, peers, groups, FeatureLevels.at(level, origin), ledgerReplicas);
   }
 
   public boolean isFounded() {

@@ -33,9 +33,17 @@ import java.util.TreeSet;
  * @param current the committed level
  * @param held whether an operator keeps the level from rising
  * @param builds the build that each registered peer has last reported
+ * @param origin the level at which the mesh was first founded; a restore keeps it. It selects the
+ *     rules that stored data depends on, which no raise can change
  */
 public record FeatureLevels(
-    int current, boolean held, SortedMap<PeerId, Build> builds, Raise raise) {
+    int current, boolean held, SortedMap<PeerId, Build> builds, Raise raise, int origin) {
+  /**
+   * The binary form has the origin above the bits of the round, and 0 there for the base level. So
+   * release 9199b788 can read the directory of a newer mesh, and refuses its level.
+   */
+  private static final int ROUND_BITS = 48;
+
   /** The state of a mesh at the base level, before any peer has reported its build. */
   public static final FeatureLevels BASE = at(Build.BASE_LEVEL);
 
@@ -44,6 +52,9 @@ public record FeatureLevels(
     if (current < Build.BASE_LEVEL || raise.target() < current) {
       throw new IllegalArgumentException(
           "feature level %d cannot rise to %d".formatted(current, raise.target()));
+    } else if (origin < Build.BASE_LEVEL || origin > current) {
+      throw new IllegalArgumentException(
+          "a mesh at feature level %d cannot have begun at %d".formatted(current, origin));
     }
   }
 
@@ -73,10 +84,15 @@ public record FeatureLevels(
     public static final long NO_ROUND = -1;
   }
 
-  /** Returns the state of a mesh that is founded or restored at a level. */
+  /** Returns the state of a mesh that is founded at a level. */
   public static FeatureLevels at(int level) {
+    return at(level, level);
+  }
+
+  /** Returns the state of a mesh that is restored at a level. */
+  public static FeatureLevels at(int level, int origin) {
     return new FeatureLevels(
-        level, false, Collections.emptySortedMap(), Raise.unconfirmed(0, level));
+        level, false, Collections.emptySortedMap(), Raise.unconfirmed(0, level), origin);
   }
 
   public boolean isRising() {
@@ -98,12 +114,12 @@ public record FeatureLevels(
       confirmed.add(report.peer());
     }
     Raise next = new Raise(raise.round(), raise.target(), confirmed);
-    return new FeatureLevels(current, held, reported, next).withPeers(registered);
+    return new FeatureLevels(current, held, reported, next, origin).withPeers(registered);
   }
 
   /** Returns the state after an operator has held the level, or released it. */
   public FeatureLevels withHold(boolean isHeld, Set<PeerId> registered) {
-    return new FeatureLevels(current, isHeld, builds, raise).withPeers(registered);
+    return new FeatureLevels(current, isHeld, builds, raise, origin).withPeers(registered);
   }
 
   /** Returns the state for these registered peers: begins, ends or completes a raise. */
@@ -113,13 +129,15 @@ public record FeatureLevels(
     int target = held ? current : commonLevel(registered);
     if (target != raise.target()) {
       return new FeatureLevels(
-          current, held, reported, Raise.unconfirmed(raise.round() + 1, target));
+          current, held, reported, Raise.unconfirmed(raise.round() + 1, target), origin);
     } else if (raise.confirmed().containsAll(registered)) {
-      return new FeatureLevels(target, held, reported, Raise.unconfirmed(raise.round(), target));
+      return new FeatureLevels(
+          target, held, reported, Raise.unconfirmed(raise.round(), target), origin);
     }
     SortedSet<PeerId> confirmed = new TreeSet<>(raise.confirmed());
     confirmed.retainAll(registered);
-    return new FeatureLevels(current, held, reported, new Raise(raise.round(), target, confirmed));
+    return new FeatureLevels(
+        current, held, reported, new Raise(raise.round(), target, confirmed), origin);
   }
 
   /** Returns the highest level that all registered peers support, by their reports. */
@@ -141,7 +159,7 @@ public record FeatureLevels(
   void writeTo(BinaryWriter out) {
     out.i32(current).u8(held ? 1 : 0).i32(builds.size());
     builds.forEach((peer, build) -> build.writeTo(out.text(peer.value())));
-    out.i64(raise.round()).i32(raise.target());
+    out.i64((long) (origin - Build.BASE_LEVEL) << ROUND_BITS | raise.round()).i32(raise.target());
     out.texts(raise.confirmed().stream().map(PeerId::value).toList());
   }
 
@@ -152,8 +170,10 @@ public record FeatureLevels(
     for (int left = in.count(); left > 0; left--) {
       builds.put(new PeerId(in.text()), Build.readFrom(in));
     }
-    Raise raise =
-        new Raise(in.i64(), in.i32(), new TreeSet<>(in.list(it -> new PeerId(it.text()))));
-    return new FeatureLevels(current, held, builds, raise);
+    long both = in.i64();
+    int origin = Build.BASE_LEVEL + (int) (both >>> ROUND_BITS);
+    long round = both & ((1L << ROUND_BITS) - 1);
+    Raise raise = new Raise(round, in.i32(), new TreeSet<>(in.list(it -> new PeerId(it.text()))));
+    return new FeatureLevels(current, held, builds, raise, origin);
   }
 }

@@ -97,6 +97,19 @@ class FeatureLevelsTest {
   }
 
   @Test
+  void theOriginSurvivesARaiseAndAddsNoFieldThatAnOlderBuildCouldNotRead() {
+    beginRaise();
+    BOTH.forEach(this::confirm);
+    assertEquals(2, levels.current());
+    assertEquals(1, Directory.fromBytes(directory().toBytes()).levels().origin());
+
+    Directory founded = directory().startingAt(2);
+    assertEquals(2, Directory.fromBytes(founded.toBytes()).levels().origin());
+    assertEquals(founded, Directory.fromBytes(founded.toBytes()));
+    assertEquals(directory().startingAt(2, 1).toBytes().length(), founded.toBytes().length());
+  }
+
+  @Test
   void refusesBuildsThatAreTooOldOrTooNew() {
     levels = FeatureLevels.at(2);
     String old = new BuildReporter(A, OLD).objection(directory(), 1).orElseThrow();

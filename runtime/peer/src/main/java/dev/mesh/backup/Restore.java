@@ -13,6 +13,7 @@ import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.InitialDirectory;
 import dev.mesh.protocols.directory.LedgerChoice;
@@ -50,6 +51,13 @@ public final class Restore {
    * time in microseconds. That is high enough, because no mesh issues a million tokens a second.
    */
   private final long tokenFloor = TimeUnit.MILLISECONDS.toMicros(nowMillis);
+
+  /**
+   * The origin of the old mesh, from the directories in the checkpoints. A migrated backup has
+   * none. The manifest cannot carry it, because the command line of an earlier release may have
+   * written that file.
+   */
+  private int origin = Build.BASE_LEVEL;
 
   private Restore(Path backup, Manifest manifest, Path draft, Migrator migrator) {
     this.backup = backup;
@@ -103,9 +111,9 @@ public final class Restore {
       PeerMetadata metadata = PeerMetadata.in(store);
       PeerId founder = metadata.self(peerName);
       metadata.save(FoundedMesh.by(FoundingSet.of(List.of(founder))));
-      Directory old = directory(founder).startingAt(manifest.level());
+      Directory old = directory(founder);
       Directory directory = new LedgerChoice(ledgers, LedgerChoice.ANY).applyTo(old);
-      metadata.save(directory);
+
       if (old.ledgers().size() == 1 && directory.ledgers().size() == 1) {
         copyGroups(store, founder, directory, Optional.empty());
       } else {
@@ -115,6 +123,7 @@ public final class Restore {
           tasks.writeTo(store, founder, directory.ledgers(), tokenFloor);
         }
       }
+      metadata.save(directory.startingAt(manifest.level(), origin));
       return founder;
     }
   }
@@ -154,6 +163,7 @@ public final class Restore {
         migrator,
         (group, copy) -> {
           GroupId id = new GroupId(group.number());
+          PeerMetadata.directory(copy.source()).ifPresent(it -> origin = it.levels().origin());
           if (tasks.isPresent() && group.name().equals(Directory.LEDGER)) {
             tasks.get().add(id, copy);
           } else {

@@ -92,6 +92,7 @@ final class GroupService {
   private final ReplicaHost replicaHost;
   private final CompletableFuture<ActorRef<ReplicaManager.Command>> manager;
 
+  private boolean isRestored; // whether the folder had a directory before the founding
   private GroupAdmin admin; // null until started
   private PeerAdmission admission; // null until started
 
@@ -133,6 +134,7 @@ final class GroupService {
   void start(ActorContext<?> guardian) {
     Optional<Directory> stored = metadata.directory();
     Directory latest = stored.orElseGet(this::initialDirectory);
+    isRestored = stored.isPresent() && !latest.isFounded();
     stored.ifPresent(this::checkLedgers);
     checkNumberOfGroups(latest);
     checkLevel(latest);
@@ -251,9 +253,11 @@ final class GroupService {
    */
   private Directory directoryToBalance() {
     Directory known = state.directory();
+    int level = gate.build().maxLevel();
+    int origin = isRestored ? known.levels().origin() : level;
     return known.isFounded()
         ? known
-        : settings.replication().ledgers().applyTo(known.startingAt(gate.build().maxLevel()));
+        : settings.replication().ledgers().applyTo(known.startingAt(level, origin));
   }
 
   /**

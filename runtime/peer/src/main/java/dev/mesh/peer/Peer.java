@@ -93,7 +93,9 @@ public final class Peer implements Extension {
             system, settings.replication().groupTimeout(), state::group, state::directory);
     this.locks =
         new LockService(system, actors, serviceGroup(system, LockService.GROUP), self.value());
-    this.memory = new MemoryService(system, settings.memory(), new SessionedLog(logs::log), locks);
+    this.memory =
+        new MemoryService(
+            system, settings.memory(), new SessionedLog(logs::log), locks, state::directory);
     this.decisions =
         new DecisionService(
             system,

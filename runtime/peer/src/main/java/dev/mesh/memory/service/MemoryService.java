@@ -13,12 +13,12 @@ import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
-import dev.mesh.persistence.Slices;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.memory.Lifetime;
 import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Directory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,8 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Opens the namespaces of the shared memory, and holds what they have in common: limits, the log
- * and the number of watches. The name of a namespace decides which group keeps it. Thread-safe.
+ * and the number of watches. {@link NamespacePlacement} decides which group keeps a namespace.
+ * Thread-safe.
  */
 public final class MemoryService {
   private static final long USAGE_TIMEOUT_MILLIS = 2000;
@@ -54,6 +55,7 @@ public final class MemoryService {
   private final Map<GroupId, IdleWatches> idleWatches = new ConcurrentHashMap<>();
   private final MemorySettings settings;
   private final ReplicatedLog log;
+  private final NamespacePlacement placement;
   private final MeshClock clock;
   private final AtomicInteger watches = new AtomicInteger();
 
@@ -62,15 +64,22 @@ public final class MemoryService {
    *
    * @param log the replicated log. It must apply each command at most once, because a repeated
    *     write could overwrite a later one
+   * @param directory returns the latest directory that this peer knows
    */
   public MemoryService(
-      ActorSystem<?> system, MemorySettings settings, ReplicatedLog log, Locks sessions) {
+      ActorSystem<?> system,
+      MemorySettings settings,
+      ReplicatedLog log,
+      Locks sessions,
+      Supplier<Directory> directory) {
     this.system = system;
     this.commits = CommitSignals.get(system);
     this.sessions = sessions;
     this.calls = OpenCalls.get(system);
     this.settings = settings;
     this.log = log;
+    Duration callTimeout = system.settings().config().getDuration("mesh.replication.call-timeout");
+    this.placement = new NamespacePlacement(directory, log, calls, callTimeout);
     this.clock = MeshClock.get(system);
   }
 
@@ -81,7 +90,7 @@ public final class MemoryService {
    */
   public Memory namespace(String name) {
     checkName("namespace", name);
-    return new ReplicatedMemory(this, name, Slices.groupOf("memory/" + name, settings.groups()));
+    return new ReplicatedMemory(this, name, null);
   }
 
   /** Returns the actor system of the peer that has opened a namespace; empty if no peer has. */
@@ -134,6 +143,10 @@ public final class MemoryService {
 
   MemorySettings settings() {
     return settings;
+  }
+
+  NamespacePlacement placement() {
+    return placement;
   }
 
   ReplicatedLog log() {

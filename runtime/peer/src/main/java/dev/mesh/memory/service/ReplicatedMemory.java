@@ -36,7 +36,9 @@ import org.apache.pekko.stream.javadsl.Source;
 final class ReplicatedMemory implements Memory {
   private final MemoryService service;
   private final String namespace;
-  private final GroupId group;
+
+  /** Null until the first call has found the group, and so never when an answer has come. */
+  private volatile GroupId group;
 
   ReplicatedMemory(MemoryService service, String namespace, GroupId group) {
     this.service = service;
@@ -235,7 +237,7 @@ final class ReplicatedMemory implements Memory {
                 service,
                 query -> ask(query, Consistency.STALE),
                 this::latestTotals,
-                service.idleWatches(group),
+                () -> service.idleWatches(group),
                 namespace,
                 prefix)
             .source(since));
@@ -243,14 +245,27 @@ final class ReplicatedMemory implements Memory {
 
   private CompletionStage<Bytes> latestTotals() {
     ReplicatedLog log = service.log();
-    return log.readIndex(group)
+    return inGroup(() -> log.readIndex(group))
         .thenCompose(index -> log.query(group, index, new MemoryQuery.Totals().encode()));
   }
 
-  private CompletionStage<MemoryAnswer> propose(Bytes command) {
+  /** Makes a call once {@link #group} is known. */
+  private <T> CompletionStage<T> inGroup(Supplier<CompletionStage<T>> call) {
+    if (group != null) {
+      return call.get();
+    }
     return service
-        .log()
-        .propose(group, command)
+        .placement()
+        .find(namespace)
+        .thenCompose(
+            found -> {
+              group = found;
+              return call.get();
+            });
+  }
+
+  private CompletionStage<MemoryAnswer> propose(Bytes command) {
+    return inGroup(() -> service.log().propose(group, command))
         .thenApply(applied -> MemoryAnswer.decode(applied.answer()));
   }
 
@@ -258,8 +273,10 @@ final class ReplicatedMemory implements Memory {
     ReplicatedLog log = service.log();
     CompletionStage<Long> atLeast =
         consistency == Consistency.STALE
-            ? CompletableFuture.completedStage(0L)
-            : log.readIndex(group).exceptionallyCompose(ReplicatedMemory::suggestStaleRead);
+            ? inGroup(() -> CompletableFuture.completedStage(0L))
+            : inGroup(
+                () ->
+                    log.readIndex(group).exceptionallyCompose(ReplicatedMemory::suggestStaleRead));
     return atLeast.thenCompose(index -> log.query(group, index, query.encode()));
   }
 

@@ -31,19 +31,20 @@ final class Watch {
   private final MemoryService service;
   private final Function<MemoryQuery, CompletionStage<Bytes>> replica;
   private final Supplier<CompletionStage<Bytes>> latestTotals;
-  private final IdleWatches idle;
+  private final Supplier<IdleWatches> idle;
   private final String namespace;
   private final String prefix;
 
   /**
    * @param replica answers queries without a majority; it holds only committed changes
    * @param latestTotals reads the {@link MemoryTotals} with a majority
+   * @param idle is called only after a query has been answered
    */
   Watch(
       MemoryService service,
       Function<MemoryQuery, CompletionStage<Bytes>> replica,
       Supplier<CompletionStage<Bytes>> latestTotals,
-      IdleWatches idle,
+      Supplier<IdleWatches> idle,
       String namespace,
       String prefix) {
     this.idle = idle;
@@ -168,7 +169,8 @@ final class Watch {
 
   private CompletionStage<Step> follow(Following following, BooleanSupplier isOver) {
     if (following.idle()) {
-      return idle.await(namespace, prefix, following.since(), isOver)
+      return idle.get()
+          .await(namespace, prefix, following.since(), isOver)
           .thenApply(since -> new Step(new Following(since, false), List.of()));
     }
     MemoryQuery query =

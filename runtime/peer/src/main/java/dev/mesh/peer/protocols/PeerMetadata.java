@@ -183,7 +183,12 @@ public final class PeerMetadata {
 
   /** Returns the latest directory that this peer has saved. */
   public Optional<Directory> directory() {
-    return identity.meta(DIRECTORY).map(bytes -> Directory.fromBytes(Bytes.wrap(bytes)));
+    return directory(store);
+  }
+
+  /** Returns the directory as {@link #directory()} does, from any reader of a store. */
+  public static Optional<Directory> directory(StoreReader store) {
+    return PeerIdentity.meta(store, DIRECTORY).map(bytes -> Directory.fromBytes(Bytes.wrap(bytes)));
   }
 
   public void save(Directory directory) {
