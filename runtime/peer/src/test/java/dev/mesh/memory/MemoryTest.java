@@ -240,14 +240,21 @@ class MemoryTest {
 
   @Test
   void refusesWritesToAFullGroupUntilSomethingIsDeleted() {
-    Memory memory = mesh.memory("full");
+    Memory memory =
+        IntStream.range(0, 100)
+            .mapToObj(i -> mesh.memory("full-" + i))
+            .filter(
+                it ->
+                    join(it.usage()).keys() == 0) // the other tests have left nothing in its group
+            .findFirst()
+            .orElseThrow();
     byte[] large = new byte[200 * 1024];
     IntStream.range(0, 5).forEach(i -> join(memory.put("k" + i, large)));
     MemoryException refusal = refused(MemoryException.class, memory.put("k5", large));
     assertEquals(MemoryException.Code.FULL, refusal.code());
     assertTrue(refusal.outcomeKnown());
     MemoryUsage usage = join(memory.usage());
-    assertEquals(5L * (200 * 1024 + "full".length() + "k0".length()), usage.bytes());
+    assertEquals(5L * (200 * 1024 + memory.namespace().length() + "k0".length()), usage.bytes());
     assertEquals(5, usage.keys());
     assertEquals(1 << 20, usage.maxBytes());
     assertTrue(
