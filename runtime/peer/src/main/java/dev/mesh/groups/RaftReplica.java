@@ -10,6 +10,7 @@ import dev.mesh.groups.calls.ProposalHold;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.raftlog.LogWriter;
+import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
@@ -98,7 +99,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
    *
    * @param applied the last entry that the machine had applied when it was opened
    */
-  record Storage(LogWriter log, StateMachine machine, SnapshotMark applied) {}
+  record Storage(Store store, LogWriter log, StateMachine machine, SnapshotMark applied) {}
 
   private final Parts parts;
   private final Raft raft;
@@ -106,7 +107,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private final RaftTimers timers;
   private final ClientRequests clients;
   private final AdminRequests admins;
-  private final StatusReporter status;
+
   private final LogCompactor compactor;
   private final EffectExecutor effects;
   private final BooleanSupplier isHeld;
@@ -132,9 +133,8 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     ProposalHold hold = ProposalHold.get(context.getSystem());
     Runnable onHoldEnded = () -> self.tell(Turn.FLUSH);
     this.isHeld = () -> isLeader() && hold.defers(onHoldEnded);
-    this.status = new StatusReporter(parts);
     this.admins = new AdminRequests(parts.self(), raft);
-    this.compactor = new LogCompactor(raft, machine, settings);
+    this.compactor = new LogCompactor(raft, machine, settings, parts.storage().store()::spareBytes);
     this.effects =
         new EffectExecutor(
             parts,
@@ -143,9 +143,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
                 timers,
                 clients,
                 admins,
-                status,
+                new StatusReporter(parts),
                 new ServiceRunner(parts.leaderService(), this::propose),
-                gate.build()),
+                gate),
             self,
             this::step);
     parts.local().open(() -> self.tell(Turn.TAKE_LOCAL_PROPOSALS));
@@ -227,13 +227,13 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
         .replyTo()
         .tell(
             isLeader()
-                ? new GroupCall.LeaderStatus(status.withFollowers())
+                ? new GroupCall.LeaderStatus(effects.status())
                 : admins.refusal("this peer does not lead " + parts.group().describe()));
     return this;
   }
 
   private Behavior<GroupMessage> onGetReplicaStatus(GroupCall.GetReplicaStatus request) {
-    request.replyTo().tell(GroupCall.ReplicaStatus.running(status.withFollowers()));
+    request.replyTo().tell(GroupCall.ReplicaStatus.running(effects.status()));
     return this;
   }
 
