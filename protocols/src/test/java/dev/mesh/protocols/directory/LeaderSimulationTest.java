@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -227,6 +228,7 @@ class LeaderSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void operatorsGetTheLeadersThatTheyAskFor() {
     simulate(
         6,
@@ -249,6 +251,7 @@ class LeaderSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void aPeerThatIsSlowOnlyAsLeaderGetsFewerAndFewerChances() {
     simulate(
         1,
