@@ -183,6 +183,12 @@ final class DeskFixture {
     desk.receive(CALLER, call, moment());
   }
 
+  /** Takes the next entry and puts it back, as the host does when the log refuses it. */
+  void refuseEntry() {
+    desk.takeEntry().orElseThrow();
+    desk.putBack();
+  }
+
   /** Returns the present state of a task. */
   Answer.TaskView view(String id) {
     call(new Call.Get(++calls, id, 0));
