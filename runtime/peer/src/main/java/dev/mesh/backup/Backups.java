@@ -100,27 +100,36 @@ public record Backups(
     }
     Checkpoints checkpoints = new Checkpoints(overview.subList(1, overview.size()));
     if (directory.levels().current() < Build.LEVEL_2) {
-      LOG.warn(
-          "At feature level 1, a backup copies the Raft groups at different instants, so a restore may lack tasks that schedules submit meanwhile; finish the upgrade, and back up again");
-      return checkpoints
-          .readIndexes()
-          .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::create));
+      return copyApart(checkpoints, "the mesh is at feature level 1", "finish the upgrade");
     }
     return new ConsistentCut(checkpoints)
         .make()
-        .thenApply(
+        .thenCompose(
             cut ->
-                cut.orElseThrow(
-                    () ->
-                        refusal(
-                            "the Raft groups did not all stand still long enough; a peer or its disk may be slow")))
-        .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::listFiles))
+                cut.isPresent()
+                    ? manifest(checkpoints.id, cut.get(), checkpoints::listFiles)
+                    : copyApart(
+                        checkpoints,
+                        "the groups have not all stood still",
+                        "look for a slow peer or disk"))
         .whenComplete(
             (manifest, failure) -> {
               if (failure != null) {
                 end(checkpoints.id);
               }
             });
+  }
+
+  /** Makes a backup that is no {@link ConsistentCut}, which is better than none. */
+  private CompletionStage<Optional<Manifest>> copyApart(
+      Checkpoints checkpoints, String why, String remedy) {
+    LOG.warn(
+        "This backup copies the Raft groups at different instants, because {}. A restore may lack tasks that schedules submit meanwhile; {}, and back up again",
+        why,
+        remedy);
+    return checkpoints
+        .readIndexes()
+        .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::create));
   }
 
   /** Reads the level after the checkpoints exist, because it may have risen in the meantime. */
