@@ -44,6 +44,7 @@
             <configuration>
               <includes>
                 <include>dev/mesh/persistence/store/StoreFixtures*</include>
+                <include>dev/mesh/persistence/store/DeletedRanges*</include>
                 <include>dev/mesh/testing/*</include>
                 <include>META-INF/services/*</include>
               </includes>
