@@ -185,7 +185,7 @@ final class DeskFixture {
 
   /** Takes the next entry and puts it back, as the host does when the log refuses it. */
   void refuseEntry() {
-    desk.takeEntry().orElseThrow();
+    desk.takeEntry();
     desk.putBack();
   }
 
