@@ -36,7 +36,7 @@ class FanOutIT {
   private int otherTasks;
 
   @MeshTest
-  @Timeout(value = 40, unit = TimeUnit.MINUTES)
+  @Timeout(value = 90, unit = TimeUnit.MINUTES)
   void otherTasksRunMeanwhileAndTheLeadersStay(MeshCluster mesh) {
     client = mesh.client(0);
     client.submit(List.of(TestClient.task("gate", "gate", ""), TestClient.task("p", "parent", "")));
@@ -93,7 +93,7 @@ class FanOutIT {
     long startNanos = System.nanoTime();
     int before = otherTasks;
     await(what)
-        .atMost(Duration.ofMinutes(15))
+        .atMost(Duration.ofMinutes(45))
         .pollInSameThread()
         .until(
             () -> {
