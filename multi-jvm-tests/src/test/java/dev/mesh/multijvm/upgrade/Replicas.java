@@ -10,6 +10,7 @@ import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.persistence.raftlog.GroupInspection;
 import dev.mesh.persistence.raftlog.LogInspector;
+import dev.mesh.persistence.store.Batch;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.Bytes;
@@ -82,10 +83,10 @@ final class Replicas {
       assertEquals(index, machine.appliedIndex());
       GroupStore rows = GroupStore.open(store, log.group(), ROW_FORMAT);
       while (machine.storedIndex() < index) {
-        rows.barrier().toCompletableFuture().join();
+        store.writeNow(new Batch());
         machine.requestSnapshot(true);
       }
-      rows.barrier().toCompletableFuture().join();
+      store.writeNow(new Batch()); // waits for the machine's checkpoint
       machine.state().checkInvariants();
       return read(rows);
     }
