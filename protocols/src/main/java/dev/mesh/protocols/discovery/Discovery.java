@@ -75,6 +75,9 @@ public final class Discovery {
      */
     record RegistryChanged(Set<PeerId> peers) implements Input {}
 
+    /** The directory says at which feature level the mesh was founded. */
+    record FoundedAt(int level) implements Input {}
+
     /** The actor system at {@code address} has removed and quarantined the local actor system. */
     record QuarantinedBy(String address) implements Input {}
   }
@@ -137,6 +140,7 @@ public final class Discovery {
   private final RecentlyLogged refusals = new RecentlyLogged();
   private final List<Effect> effects = new ArrayList<>();
   private Announcement announcement;
+  private int protocolVersion = Hello.PROTOCOL_VERSION;
   private long tickedAtMillis;
 
   /** When this peer was last unsettled or learned of a contact. */
@@ -194,6 +198,8 @@ public final class Discovery {
       enterCluster(it.nowMillis());
     } else if (input instanceof Input.RegistryChanged it) {
       entry.updateRegistry(it.peers());
+    } else if (input instanceof Input.FoundedAt it) {
+      protocolVersion = Hello.versionOfMeshFoundedAt(it.level());
     } else if (input instanceof Input.QuarantinedBy it) {
       effects.addAll(entry.leaveAfterQuarantine(it.address()));
     } else {
@@ -291,7 +297,7 @@ public final class Discovery {
             address,
             new Hello(
                 settings.meshName(),
-                Hello.PROTOCOL_VERSION,
+                protocolVersion,
                 self,
                 wantsAnswer,
                 announcement,
@@ -330,7 +336,7 @@ public final class Discovery {
 
   /** Returns whether the sender may be a peer of this mesh that an upgrade has yet to replace. */
   private boolean awaitsUpgrade(Hello hello) {
-    return announcement.mesh().isPresent() && hello.protocolVersion() != Hello.PROTOCOL_VERSION;
+    return announcement.mesh().isPresent() && !hello.isUnderstood();
   }
 
   /** Returns whether this peer, or an earlier run of it, has sent {@code hello} to itself. */

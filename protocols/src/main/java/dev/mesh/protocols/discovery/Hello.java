@@ -6,7 +6,7 @@ import java.util.List;
  * The message that peers regularly send to their contacts.
  *
  * @param meshName the name of the sender's mesh, which must be the same as the receiver's
- * @param protocolVersion the sender's protocol version, which must be the same as the receiver's
+ * @param protocolVersion the sender's protocol version, which the receiver must speak
  * @param wantsAnswer whether the receiver must send a hello back at once; always false in such an
  *     answer
  * @param announcement the sender's progress in founding a mesh
@@ -27,10 +27,26 @@ public record Hello(
    */
   public static final int PROTOCOL_VERSION = 4;
 
+  /**
+   * The same protocol, under a number that release 0.3 refuses. A mesh that was founded at feature
+   * level 2 says this number: a peer of 0.3 would write to the wrong Raft groups of that mesh until
+   * it learns of the level.
+   */
+  private static final int LEVEL_2_VERSION = 5;
+
   /** The maximum number of contacts in one message. */
   public static final int MAX_CONTACTS = 32;
 
   public Hello {
     contacts = List.copyOf(contacts);
+  }
+
+  /** Returns whether this release speaks the sender's protocol. */
+  boolean isUnderstood() {
+    return protocolVersion == PROTOCOL_VERSION || protocolVersion == LEVEL_2_VERSION;
+  }
+
+  static int versionOfMeshFoundedAt(int level) {
+    return level < 2 ? PROTOCOL_VERSION : LEVEL_2_VERSION;
   }
 }

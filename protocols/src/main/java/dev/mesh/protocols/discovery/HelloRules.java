@@ -33,7 +33,7 @@ final class HelloRules {
           "it belongs to the mesh named '%s' and this peer to '%s'; correct the seeds or mesh.name"
               .formatted(hello.meshName(), meshName));
     }
-    if (hello.protocolVersion() != Hello.PROTOCOL_VERSION) {
+    if (!hello.isUnderstood()) {
       return Optional.of(
           "it speaks protocol version %d and this peer version %d; %s"
               .formatted(hello.protocolVersion(), Hello.PROTOCOL_VERSION, OtherReleases.REMEDY));

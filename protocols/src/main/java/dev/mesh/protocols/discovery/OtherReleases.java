@@ -24,7 +24,7 @@ final class OtherReleases {
   void receive(Hello hello, long nowMillis) {
     PeerId sender = hello.sender().peer();
     heardAtMillis.remove(sender);
-    if (hello.protocolVersion() != Hello.PROTOCOL_VERSION && heardAtMillis.size() < MAX) {
+    if (!hello.isUnderstood() && heardAtMillis.size() < MAX) {
       heardAtMillis.put(sender, nowMillis);
     }
   }

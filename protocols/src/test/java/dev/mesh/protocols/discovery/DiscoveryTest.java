@@ -113,6 +113,22 @@ class DiscoveryTest {
   }
 
   @Test
+  void aMeshFoundedAtLevel2SaysAVersionThatOnlyNewerPeersSpeak() {
+    Discovery core = discovery("a", ABC);
+    core.handle(new Input.FoundedAt(1));
+    assertEquals(4, versionOfAnswer(core, 4));
+    core.handle(new Input.FoundedAt(2));
+    assertEquals(5, versionOfAnswer(core, 4));
+    assertEquals(4, versionOfAnswer(discovery("c", ABC), 5));
+  }
+
+  private static int versionOfAnswer(Discovery core, int askedWith) {
+    List<Effect> effects = core.handle(new Input.HelloReceived(1, asking("b", "mesh", askedWith)));
+    assertEquals("", refusal(effects));
+    return ((Effect.SendHello) effects.get(effects.size() - 1)).hello().protocolVersion();
+  }
+
+  @Test
   void namesPeersOfAnotherReleaseUntilTheyAreUpgradedOrSilent() {
     Discovery core = discovery("a", ABC);
     core.handle(new Input.HelloReceived(1, asking("b", "mesh", 3)));

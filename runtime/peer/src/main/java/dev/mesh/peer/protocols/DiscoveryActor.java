@@ -275,6 +275,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     if (updated.update() instanceof DirectoryChanged it) {
       registry = it.directory().peers().keySet();
       handle(new Discovery.Input.RegistryChanged(registry));
+      handle(new Discovery.Input.FoundedAt(it.directory().levels().origin()));
     } else if (updated.update() instanceof PartitionJudged it) {
       partition = it;
       handle(new Discovery.Input.PartitionJudged(nowMillis(), it.verdict(), it.side()));
