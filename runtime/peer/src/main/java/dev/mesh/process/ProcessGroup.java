@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A running command with all the processes that it starts. They end at {@link #stop}, at {@link
- * #finish}, or with this JVM (see {@link Watchdog}). Thread-safe.
+ * #finish}, or with this JVM (see {@link Watchdog}), unless they are released. Thread-safe.
  *
  * <p>A command normally leads a session and process group of its own. A command that needs the
  * terminal must stay in the group of this JVM, which is never signalled. The processes of such a
@@ -130,13 +130,18 @@ public final class ProcessGroup {
     return process.exitValue();
   }
 
+  /** Lets the processes that an exited command has left run on. No later call ends them. */
+  public void release() {
+    WATCHDOG.forget(target);
+  }
+
   /**
    * Ends what a command has left in the background. These processes get a second to end by
    * themselves, or {@code grace} if that is shorter, and are then stopped as by {@link #stop}.
    */
   public void finish(Duration grace) {
     if (Waits.until(Durations.min(LINGER, grace), this::isEmpty)) {
-      WATCHDOG.forget(target);
+      release();
     } else {
       stop(grace);
     }

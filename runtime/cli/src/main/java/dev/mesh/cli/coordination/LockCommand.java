@@ -207,10 +207,7 @@ public final class LockCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns the exit code of the command, once its background processes have ended, too. Stops the
-   * command if the lock is lost.
-   */
+  /** Returns the exit code of the command. Stops the command if the lock is lost. */
   private int awaitEnd(ProcessGroup group, RemoteSession session) throws InterruptedException {
     try {
       while (!group.awaitExit(Math.min(session.remainingMillis(), CHECK_MILLIS))) {
@@ -226,10 +223,12 @@ public final class LockCommand implements Callable<Integer> {
     }
   }
 
-  /** Ends the background processes while the lock is sure to be held. */
+  /** Ends the background processes while the lock is held, unless the command has succeeded. */
   private void finish(ProcessGroup group, RemoteSession session) {
     if (isStopping) {
       group.stop(Durations.min(STOP_GRACE, Duration.ofMillis(session.remainingMillis())));
+    } else if (group.exitCode() == 0 && session.isAlive()) {
+      group.release();
     } else {
       group.finish(Durations.min(STOP_GRACE, Duration.ofMillis(session.remainingMillis() / 2)));
     }

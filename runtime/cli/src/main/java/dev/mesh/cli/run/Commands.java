@@ -20,10 +20,16 @@ import java.util.stream.Stream;
  * Makes the {@code exec} tasks for lines or file names.
  *
  * @param workdir the folder that the user has chosen; it may have replacement strings
+ * @param usesPeersFolder whether the default is the peer's folder instead of the current one
  * @param maxArgs the most inputs for one command; 0 uses up one input and passes none
  * @param sendsFiles whether each input is a file that travels with its task
  */
-record Commands(Template template, Optional<String> workdir, int maxArgs, boolean sendsFiles) {
+record Commands(
+    Template template,
+    Optional<String> workdir,
+    boolean usesPeersFolder,
+    int maxArgs,
+    boolean sendsFiles) {
   /** A command takes no further input once its inputs have this size. xargs has the same limit. */
   private static final int MAX_BYTES = 128 * 1024;
 
@@ -67,7 +73,7 @@ record Commands(Template template, Optional<String> workdir, int maxArgs, boolea
     ArrayNode command = payload.putArray("command");
     (sendsFiles ? template.fillForCopy(group.get(0), number) : words)
         .forEach(word -> command.add(RawText.json(word)));
-    if (folder.isPresent() || !sendsFiles) {
+    if (folder.isPresent() || !usesPeersFolder) {
       payload.set("cwd", RawText.json(folder.orElse(RawText.absolute("."))));
     }
     return new Input(

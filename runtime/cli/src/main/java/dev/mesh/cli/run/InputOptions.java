@@ -59,10 +59,20 @@ final class InputOptions {
   private String marker;
 
   @Option(
+      names = "--plain-braces",
+      description = "Replace only {}. Without {}, the input becomes the last argument.")
+  private boolean plainBraces;
+
+  @Option(
       names = {"--workdir", "--wd"},
       paramLabel = "DIR",
       description = "Run the commands in this folder, not in the current one.")
   private String workdir;
+
+  @Option(
+      names = "--no-workdir",
+      description = "Run the commands in the working folder of their peer.")
+  private boolean noWorkdir;
 
   @Option(names = "--dry-run", description = "Print the commands and run nothing. Needs no peer.")
   private boolean dryRun;
@@ -82,6 +92,8 @@ final class InputOptions {
   private boolean needsCommand() {
     return send
         || endsWithZero
+        || plainBraces
+        || noWorkdir
         || Stream.of(each, argFile, maxArgs, marker, workdir).anyMatch(Objects::nonNull);
   }
 
@@ -93,7 +105,7 @@ final class InputOptions {
       refuseIf(
           arguments.size() > 1 || needsCommand(),
           "put -- before the command: mesh run --each GLOB -- CMD {}. A file of tasks takes none of"
-              + " --each, -a, -0, -n, -I and --workdir");
+              + " --each, -a, -0, -n, -I, --plain-braces, --workdir and --no-workdir");
       return Inputs.ofTasks(new Source(arguments.get(0)));
     }
     if (arguments.contains(":::") || arguments.contains("::::")) {
@@ -114,9 +126,17 @@ final class InputOptions {
     refuseIf(send && most != 1, "--send carries one file for each command; leave out -n");
     refuseIf("".equals(marker), "-I is empty; give the text to replace, such as {}");
     refuseIf("".equals(workdir), "--workdir is empty; name a folder");
-    Template template =
-        marker == null ? Template.of(arguments) : Template.withMarker(arguments, marker);
-    return new Commands(template, Optional.ofNullable(workdir), most, send);
+    refuseIf(
+        noWorkdir && workdir != null, "--workdir and --no-workdir exclude each other; give one");
+    refuseIf(plainBraces && marker != null, "-I and --plain-braces exclude each other; give one");
+    return new Commands(template(), Optional.ofNullable(workdir), noWorkdir || send, most, send);
+  }
+
+  private Template template() {
+    if (marker != null) {
+      return Template.withMarker(arguments, marker);
+    }
+    return plainBraces ? Template.plain(arguments) : Template.of(arguments);
   }
 
   private Inputs lines(Commands commands) {

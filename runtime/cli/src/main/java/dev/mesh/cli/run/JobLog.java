@@ -154,7 +154,7 @@ final class JobLog implements AutoCloseable {
       start = TaskText.status(step).equals("running") ? end : start;
     }
     start = start == null ? end : start;
-    boolean hasTimedOut = hasTimedOut(task);
+    boolean hasTimedOut = CommandResult.failure(task).hasTimedOut();
     String line =
         String.format(
             Locale.ROOT,
@@ -172,12 +172,6 @@ final class JobLog implements AutoCloseable {
     } catch (IOException e) {
       throw failure(ExitCode.FAILED, "write", e);
     }
-  }
-
-  private static boolean hasTimedOut(JsonNode task) {
-    return !TaskText.isCompleted(task)
-        && CommandResult.exitCode(task).isEmpty()
-        && task.path("error").asText().contains("was killed after");
   }
 
   @Override

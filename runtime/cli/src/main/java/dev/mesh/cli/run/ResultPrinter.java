@@ -1,5 +1,7 @@
 package dev.mesh.cli.run;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.TaskText;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * Prints what the tasks of {@code mesh run} have produced. The streams of a command go to the same
@@ -20,15 +23,20 @@ final class ResultPrinter {
   private final Console console;
   private final MeshClient client;
 
+  /** Whether output is printed as lines of text, for {@code --as-lines}. */
+  private final boolean printsLines;
+
   /** The large outputs that wait to be printed, by task id. */
   private final Map<String, FetchedOutput> fetched = new ConcurrentHashMap<>();
 
   private final AtomicBoolean hasToldOfFolder = new AtomicBoolean();
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
   private final AtomicBoolean hasLostOutput = new AtomicBoolean();
 
-  ResultPrinter(Console console, MeshClient client) {
+  ResultPrinter(Console console, MeshClient client, boolean printsLines) {
     this.console = console;
     this.client = client;
+    this.printsLines = printsLines;
   }
 
   /**
@@ -49,8 +57,8 @@ final class ResultPrinter {
     Optional<String> loss = Optional.empty();
     if (command.isPresent()) {
       loss = printCommand(task, command.get());
-    } else if (TaskText.isCompleted(task) && !TaskText.result(task).isBlank()) {
-      console.printData(TaskText.result(task).stripTrailing());
+    } else if (TaskText.isCompleted(task)) {
+      printLines(TaskText.result(task), console::printData);
     }
     if (console.isClosed() && !hasLostOutput.getAndSet(true)) {
       console.report("mesh: cannot write to standard output, so the output is incomplete");
@@ -76,17 +84,30 @@ final class ResultPrinter {
           "mesh: peer %s lacks the working folder, so each command runs there in an empty folder that is deleted afterwards; choose another with --workdir, or send the files with --each and --send"
               .formatted(task.path("peer").asText()));
     }
+    if (command.warning().isPresent() && !hasWarned.getAndSet(true)) {
+      console.report("mesh: task %s: %s".formatted(id, command.warning().get()));
+    }
     if (command.stored().isPresent()) {
       return printStored(id, command.stored().get());
+    } else if (printsLines) {
+      printLines(new String(command.bytes("stdout"), UTF_8), console::printData);
+      printLines(new String(command.bytes("stderr"), UTF_8), console::report);
+    } else {
+      console.printStreams(
+          List.of(command.bytes("stdout")).iterator(), List.of(command.bytes("stderr")).iterator());
     }
-    console.printStreams(
-        List.of(command.bytes("stdout")).iterator(), List.of(command.bytes("stderr")).iterator());
     if (command.isIncomplete() && TaskText.isCompleted(task)) {
       console.report(
           "mesh: the output of task %s was truncated; \"output\":\"whole\" in its payload asks for all of it"
               .formatted(id));
     }
     return Optional.empty();
+  }
+
+  private static void printLines(String text, Consumer<String> printer) {
+    if (!text.isBlank()) {
+      printer.accept(text.stripTrailing());
+    }
   }
 
   private Optional<String> printStored(String id, StoredOutput stored) {

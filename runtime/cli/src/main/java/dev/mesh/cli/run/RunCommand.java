@@ -63,6 +63,12 @@ public final class RunCommand implements Callable<Integer> {
   private boolean keepOrder;
 
   @Option(
+      names = "--as-lines",
+      description =
+          "Print up to 65,536 characters of each stream, without trailing blanks and with one line end. Print no output of failed commands.")
+  private boolean asLines;
+
+  @Option(
       names = "--failed",
       parameterConsumer = AnyValue.class,
       paramLabel = "RUN",
@@ -114,7 +120,8 @@ public final class RunCommand implements Callable<Integer> {
       }
       Tally tally = new Tally(halt, inputs.count());
       MeshClient client = mesh.client(patience);
-      RunReport report = new RunReport(client, mesh, group, tally, Optional.ofNullable(log));
+      RunReport report =
+          new RunReport(client, mesh, group, tally, Optional.ofNullable(log), asLines);
       run(
           client,
           report,
@@ -140,7 +147,7 @@ public final class RunCommand implements Callable<Integer> {
     MeshClient client = mesh.client(patience);
     FailedSelection selection = new FailedSelection(client, failedGroups, failedIds);
     Tally tally = new Tally(flow.halt(), OptionalInt.of(selection.count()));
-    RunReport report = new RunReport(client, mesh, group, tally, Optional.empty());
+    RunReport report = new RunReport(client, mesh, group, tally, Optional.empty(), asLines);
     String name = failedGroups.isEmpty() ? group : failedGroups.get(0);
     run(client, report, name, job -> job.retry(selection.ids()));
     return report.summarize(again(), Optional.of(FailedInputs.options(failedGroups, failedIds)));
@@ -149,7 +156,10 @@ public final class RunCommand implements Callable<Integer> {
   /** Returns this command with the options that a retry of the failed tasks needs too. */
   private String again() {
     OptionalInt jobs = flow.jobs();
-    return "mesh run" + mesh.address() + (jobs.isPresent() ? " -j " + jobs.getAsInt() : "");
+    return "mesh run"
+        + mesh.address()
+        + (asLines ? " --as-lines" : "")
+        + (jobs.isPresent() ? " -j " + jobs.getAsInt() : "");
   }
 
   private void run(MeshClient client, RunReport report, String name, Consumer<Job> tasks) {
@@ -201,7 +211,9 @@ public final class RunCommand implements Callable<Integer> {
   private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, Job job) {
     AtomicBoolean hasWarned = new AtomicBoolean();
     boolean wantsWholeOutput =
-        !mesh.json() && spec.commandLine().getParseResult().originalArgs().contains("--");
+        !mesh.json()
+            && !asLines
+            && spec.commandLine().getParseResult().originalArgs().contains("--");
     return inputs.tasks(
         input -> {
           ObjectNode task = input.task();

@@ -38,13 +38,18 @@ final class RunReport implements Job.Listener {
   private volatile boolean isCancelling;
 
   RunReport(
-      MeshClient client, ClientOptions mesh, String group, Tally tally, Optional<JobLog> log) {
+      MeshClient client,
+      ClientOptions mesh,
+      String group,
+      Tally tally,
+      Optional<JobLog> log,
+      boolean printsLines) {
     this.client = client;
     this.console = mesh.console();
     this.json = mesh.json();
     this.tally = tally;
     this.log = log;
-    this.printer = new ResultPrinter(console, client);
+    this.printer = new ResultPrinter(console, client, printsLines);
     this.progress = new Progress(console, tally.total());
     this.unhandled = new UnhandledKinds(console);
     this.failed = new FailedInputs(group);
@@ -132,7 +137,7 @@ final class RunReport implements Job.Listener {
   private static int exitCode(JsonNode task) {
     return TaskText.isCompleted(task)
         ? ExitCode.DONE
-        : Math.max(ExitCode.FAILED, CommandResult.exitCode(task).orElse(ExitCode.FAILED));
+        : Math.max(ExitCode.FAILED, CommandResult.failure(task).exitCode().orElse(ExitCode.FAILED));
   }
 
   private void count(String id, int exitCode) {

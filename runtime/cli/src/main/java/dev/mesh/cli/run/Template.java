@@ -28,6 +28,7 @@ final class Template {
   private static final String PART = "\\{(?:\\.|/|//|/\\.|#)\\}";
   private static final Pattern STANDARD =
       Pattern.compile("\\{\\}|(?<![${])%1$s|(?<=\\{)%1$s(?!\\})".formatted(PART));
+  private static final Pattern PLAIN = Pattern.compile(WHOLE_INPUT, Pattern.LITERAL);
 
   private final List<String> words;
   private final Pattern replaced;
@@ -39,11 +40,20 @@ final class Template {
 
   /** Returns the template for a command. Without a replacement string, the inputs come last. */
   static Template of(List<String> command) {
+    return appending(command, STANDARD);
+  }
+
+  /** Returns a template like {@link #of}, whose only replacement string is {@code {}}. */
+  static Template plain(List<String> command) {
+    return appending(command, PLAIN);
+  }
+
+  private static Template appending(List<String> command, Pattern replaced) {
     List<String> words = new ArrayList<>(command);
-    if (command.stream().noneMatch(STANDARD.asPredicate())) {
+    if (command.stream().noneMatch(replaced.asPredicate())) {
       words.add(WHOLE_INPUT);
     }
-    return new Template(words, STANDARD);
+    return new Template(words, replaced);
   }
 
   /** Returns the template for a single name, to which nothing is added. */

@@ -3,6 +3,7 @@ package dev.mesh.cli.coordination;
 import static dev.mesh.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,6 +14,7 @@ import dev.mesh.client.MeshClient;
 import dev.mesh.lock.Lease;
 import dev.mesh.lock.Session;
 import dev.mesh.node.TestNode;
+import dev.mesh.process.LeftProcess;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -89,6 +91,16 @@ class CoordinationCommandsTest {
           "test $MESH_TOKEN -gt %d && exit 7".formatted(held.token()));
     }
     assertEquals(Optional.empty(), get(mesh.locks().find("job")));
+  }
+
+  @Test
+  void lockLeavesBackgroundProcessesOnlyAfterSuccess(@TempDir Path folder) throws IOException {
+    Path pid = folder.resolve("pid");
+    String script = "sleep 600 >/dev/null 2>&1 & echo $! > '%s'; exit %d";
+    run(0, "lock deploy", "--", "sh", "-c", script.formatted(pid, 0));
+    assertTrue(LeftProcess.endIfRunning(pid));
+    run(7, "lock deploy", "--", "sh", "-c", script.formatted(pid, 7));
+    assertFalse(LeftProcess.endIfRunning(pid));
   }
 
   @Test

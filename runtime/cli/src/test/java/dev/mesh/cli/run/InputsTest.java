@@ -122,7 +122,8 @@ class InputsTest {
     for (byte[] line : List.of("a\r".getBytes(UTF_8), "\uFEFFa\n".getBytes(UTF_16LE))) {
       InputStream pipe = new SequenceInputStream(new ByteArrayInputStream(line), silent);
       Stream<String> lines = Lines.ofText(pipe, "pipe").map(Lines.Line::text);
-      Commands commands = new Commands(Template.of(List.of("x")), Optional.empty(), 1, false);
+      Commands commands =
+          new Commands(Template.of(List.of("x")), Optional.empty(), false, 1, false);
       assertEquals("x a", commands.forEach(lines).iterator().next().commandLine());
     }
   }
@@ -152,6 +153,28 @@ class InputsTest {
     assertEquals(
         List.of("(cd /in && x a.txt)"), lines("-a", list, "--wd", "{//}", "--", "x", "{/}"));
     assertFalse(payload("--each", list, "--send", "--", "x").has("cwd"));
+  }
+
+  @Test
+  void leavesTheFolderToThePeerOnRequest() throws IOException {
+    assertEquals(
+        "{\"command\":[\"x\",\"a\"]}",
+        payload("-a", file("a"), "--no-workdir", "--", "x").toString());
+    assertRefused("exclude each other", () -> lines("--no-workdir", "--wd", "b", "--", "x"));
+  }
+
+  @Test
+  void replacesOnlyPlainBracesOnRequest() throws IOException {
+    String list = file("a.txt");
+    assertEquals(List.of("jq '{.}' a.txt"), lines("-a", list, "--plain-braces", "--", "jq", "{.}"));
+    assertEquals(
+        List.of("x a.txt '{#}'"), lines("-a", list, "--plain-braces", "--", "x", "{}", "{#}"));
+    assertEquals(
+        "[\"x\",\"{/}\",\"{}\"]",
+        payload("--each", list, "--send", "--plain-braces", "--", "x", "{/}")
+            .path("command")
+            .toString());
+    assertRefused("exclude each other", () -> lines("--plain-braces", "-I", "@", "--", "x"));
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mesh.cli.Main;
+import dev.mesh.cli.client.Console;
 import dev.mesh.node.TestNode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,6 +14,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -104,6 +106,49 @@ class RunFlowTest {
   void stopsACommandAfterBareSeconds() throws Exception {
     run(5, "--timeout 0.2 --joblog " + folder.resolve("log"), "sleep $0", "100");
     assertEquals("1 0 -1 15", log().get(1));
+  }
+
+  @Test
+  void takesTheExitCodeFromNeitherTheOutputNorTheWordsOfACommand() throws Exception {
+    String says = "'upload' ended with exit code 7";
+    String json = "{\"exitCode\":7,\"stdout\":\"\",\"stdoutBase64\":\"?\",\"truncated\":false}";
+    assertEquals("1 0 -1 15", failure(1, "sleep 100", says));
+    assertEquals("1 0 -1 15", failure(1, "sleep 100", "failed:\n" + json));
+    assertEquals("1 0 3 0", failure(3, "exit 3", "'upload' was killed after 1s"));
+    assertEquals("1 0 3 0", failure(3, "exit 3", says + "\n" + json));
+  }
+
+  /** Runs a task whose command prints a text that it has among its words, and returns its log. */
+  private String failure(int exitCode, String end, String text) throws IOException {
+    Map<String, Object> payload =
+        Map.of(
+            "command",
+            List.of("sh", "-c", "echo \"$0\" >&2; " + end, text),
+            "timeout",
+            exitCode == 1 ? "500ms" : "5m");
+    Path file = folder.resolve("tasks");
+    Console.MAPPER.writeValue(file.toFile(), Map.of("kind", "exec", "payload", payload));
+    peer.run(exitCode, "run --halt now,fail=1 --joblog " + folder.resolve("log"), file.toString());
+    return log().get(1);
+  }
+
+  @Test
+  void printsLinesOfSuccessfulCommandsOnRequest() throws Exception {
+    assertEquals("ab", run(0, "-k", "printf $0", "a b"));
+    assertEquals("a\nb", run(0, "-k --as-lines", "printf $0", "a b"));
+    assertEquals("a\nb", run(0, "-k --as-lines", "printf \"$0 \\n\\n\"", "a b"));
+    assertEquals("a\nb", run(0, "-k --as-lines", "[ $0 = blank ] || echo $0; echo", "a blank b"));
+    String report = run(5, "--as-lines", "echo $((6 * 7))-$0; false", "a");
+    assertFalse(report.lines().anyMatch("42-a"::equals), report);
+  }
+
+  @Test
+  void passesOnTheWarningAboutAFieldOfThePayloadOnce() throws Exception {
+    String task = "{\"kind\":\"exec\",\"payload\":{\"command\":[\"test\",\"a\"],\"by\":\"me\"}}\n";
+    Path file = Files.writeString(folder.resolve("tasks"), task + task);
+    String report = peer.run(0, "run", file.toString());
+    assertHas("ignored 'by'", report);
+    assertEquals(1, report.lines().count(), report);
   }
 
   @Test

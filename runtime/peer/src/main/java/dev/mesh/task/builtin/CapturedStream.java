@@ -115,17 +115,18 @@ final class CapturedStream implements AutoCloseable {
    * instead of time, so that neither a pause of the peer nor a slow disk cuts the output.
    */
   void awaitEnd() throws InterruptedException {
-    for (int polls = 0; polls < MAX_IDLE_POLLS; polls++) {
+    for (int polls = 0; polls < MAX_IDLE_POLLS && !isFrozen(); polls++) {
       if (ended.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
         break;
       }
-      awaitWrite();
     }
     freeze();
   }
 
-  /** Returns when the reader does not hold this object's lock, which it does while it writes. */
-  private synchronized void awaitWrite() {}
+  /** Also waits while the reader writes, because the reader then holds this object's lock. */
+  private synchronized boolean isFrozen() {
+    return isFrozen;
+  }
 
   private synchronized void freeze() {
     isFrozen = true;

@@ -29,7 +29,7 @@ import java.util.function.Function;
  * the peer cannot enter {@code cwd}, the command runs in a temporary, empty folder, so that a
  * relative name hits no other file.
  *
- * <p>No process of the command outlives the run, see {@link ProcessGroup}.
+ * <p>Only a command that has succeeded may leave processes behind, see {@link ProcessGroup}.
  */
 final class ExecKind implements TaskHandler {
   private static final long PROGRESS_MILLIS = 250;
@@ -118,13 +118,17 @@ final class ExecKind implements TaskHandler {
       throws IOException, InterruptedException {
     Duration timeout =
         Durations.min(payload.timeout().orElse(settings.timeout()), settings.timeout());
-    try (ExecOutput output = new ExecOutput(context, payload.output(), maxResult, memory)) {
+    try (ExecOutput output =
+        new ExecOutput(context, payload.wantsWholeOutput(), payload.warning(), maxResult, memory)) {
       ProcessGroup group = start(context, command);
       boolean hasExited;
       try {
         output.read(group.stdout(), group.stderr());
         hasExited = awaitExit(group, timeout, output);
-        if (hasExited) {
+        if (hasExited && group.exitCode() == 0) {
+          output.awaitEnd(); // a cancel meanwhile still ends the background processes
+          group.release();
+        } else if (hasExited) {
           group.finish(GRACE);
         }
       } finally {
@@ -170,15 +174,13 @@ final class ExecKind implements TaskHandler {
   private RuntimeException timeoutFailure(
       ExecPayload payload, ExecOutput output, boolean lacksFolder) throws InterruptedException {
     if (payload.timeout().filter(it -> it.compareTo(settings.timeout()) <= 0).isPresent()) {
-      String reason =
-          "'%s' was killed after %s, the time-out of its task"
-              .formatted(payload.text(), payload.timeout().get());
-      return new IllegalStateException(output.failure(reason, lacksFolder).getMessage());
+      return new IllegalStateException(
+          output.timeoutError(
+              payload.text(), payload.timeout().get(), ", the time-out of its task", lacksFolder));
     }
-    return output.failure(
-        "'%s' was killed after %s; divide the work, or raise mesh.tasks.exec.timeout"
-            .formatted(payload.program(), settings.timeout()),
-        lacksFolder);
+    String remedy = "; divide the work, or raise mesh.tasks.exec.timeout";
+    return new PermanentFailure(
+        output.timeoutError(payload.program(), settings.timeout(), remedy, lacksFolder));
   }
 
   /**

@@ -26,7 +26,7 @@ import java.util.function.Function;
  * #MAX_OUTPUT} characters of each stream, or fewer if they do not fit into a result. A stream that
  * is not UTF-8 is also in {@code stdoutBase64} or {@code stderrBase64}, unless {@code truncated} is
  * true. {@code cwdMissing} is true if the peer lacks the task's folder. An exit code other than 0
- * is a failure, whose text has the end of both streams.
+ * is a failure, whose text ({@link CommandFailure}) has the end of both streams.
  *
  * <p>With {@code "output": "whole"} in the payload, output that does not fit into {@value
  * #MAX_INLINE_BYTES} bytes of JSON goes to the shared memory. The result then has the end of both
@@ -49,6 +49,7 @@ final class ExecOutput implements AutoCloseable {
 
   private final TaskContext context;
   private final boolean isWholeWanted;
+  private final Optional<String> warning;
   private final int maxResult;
   private final Function<String, Memory> memory;
   private final LatestLine latest = new LatestLine();
@@ -63,18 +64,20 @@ final class ExecOutput implements AutoCloseable {
   private record Delivery(ObjectNode json, Optional<String> loss) {}
 
   /**
-   * @param wanted the payload's field {@code output}, or a missing node
+   * @param warning becomes a field of the result
    * @param memory returns a namespace of the shared memory
    */
-  ExecOutput(TaskContext context, JsonNode wanted, int maxResult, Function<String, Memory> memory) {
+  ExecOutput(
+      TaskContext context,
+      boolean isWholeWanted,
+      Optional<String> warning,
+      int maxResult,
+      Function<String, Memory> memory) {
     this.context = context;
-    this.isWholeWanted = "whole".equals(wanted.textValue());
+    this.isWholeWanted = isWholeWanted;
+    this.warning = warning;
     this.maxResult = maxResult;
     this.memory = memory;
-    if (!isWholeWanted && !wanted.isMissingNode() && !wanted.isNull()) {
-      throw new PermanentFailure(
-          "the 'output' of an 'exec' is %s; write \"whole\", or leave it out".formatted(wanted));
-    }
     long kept = isWholeWanted ? StoredOutput.MAX_STREAM_BYTES : CapturedStream.HEAP_BYTES;
     this.stdout = new CapturedStream(kept);
     this.stderr = new CapturedStream(kept);
@@ -100,10 +103,12 @@ final class ExecOutput implements AutoCloseable {
    */
   byte[] result(String command, int exitCode, boolean lackedFolder) throws InterruptedException {
     ObjectNode facts = awaitStreams(lackedFolder).put("exitCode", exitCode);
-    String ending = "'%s' ended with exit code %d".formatted(shorten(command), exitCode);
+    String ending = CommandFailure.exited(shorten(command), exitCode);
     if (exitCode != 0) {
       throw new IllegalStateException(errorText(ending, facts));
-    } else if (!isWholeWanted) {
+    }
+    warning.ifPresent(text -> facts.put("warning", text));
+    if (!isWholeWanted) {
       return Json.bytes(beginnings(facts));
     }
     Delivery delivery = deliver(facts, Math.min(maxResult, MAX_INLINE_BYTES));
@@ -114,15 +119,26 @@ final class ExecOutput implements AutoCloseable {
     return Json.bytes(delivery.json());
   }
 
-  /** Returns the failure of a command that the peer has ended, with the output so far. */
-  PermanentFailure failure(String reason, boolean lackedFolder) throws InterruptedException {
-    return new PermanentFailure(errorText(shorten(reason), awaitStreams(lackedFolder)));
+  /**
+   * Returns the error of a command that the peer has ended, with the output so far.
+   *
+   * @param remark follows the time-out in the text
+   */
+  String timeoutError(String command, Duration timeout, String remark, boolean lackedFolder)
+      throws InterruptedException {
+    return errorText(
+        CommandFailure.timedOut(shorten(command), timeout) + remark, awaitStreams(lackedFolder));
+  }
+
+  /** Waits for the end of both streams, after the command has exited. */
+  void awaitEnd() throws InterruptedException {
+    stdout.awaitEnd();
+    stderr.awaitEnd();
   }
 
   /** Waits for the end of the streams, and returns the start of a result. */
   private ObjectNode awaitStreams(boolean lackedFolder) throws InterruptedException {
-    stdout.awaitEnd();
-    stderr.awaitEnd();
+    awaitEnd();
     ObjectNode facts = Json.MAPPER.createObjectNode();
     return lackedFolder ? facts.put("cwdMissing", true) : facts;
   }
@@ -133,10 +149,13 @@ final class ExecOutput implements AutoCloseable {
       String line = reason + prefixed(": ", said.substring(said.lastIndexOf('\n') + 1));
       return twoLines(line, deliver(facts, MAX_ERROR_CHARS - line.length() - 1));
     }
-    return reason
-        + prefixed(": ", end(stderr, MAX_END_BYTES))
-        + prefixed("\nstandard output: ", end(stdout, MAX_END_BYTES))
-        + (facts.has("cwdMissing") ? "\nIt ran in an empty folder: the peer lacks its 'cwd'." : "");
+    return CommandFailure.withoutJson(
+        reason
+            + prefixed(": ", end(stderr, MAX_END_BYTES))
+            + prefixed("\nstandard output: ", end(stdout, MAX_END_BYTES))
+            + (facts.has("cwdMissing")
+                ? "\nIt ran in an empty folder: the peer lacks its 'cwd'."
+                : ""));
   }
 
   private String twoLines(String reason, Delivery delivery) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.process.Command;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.DurationText;
+import dev.mesh.protocols.Spelling;
 import dev.mesh.task.PermanentFailure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,8 @@ import java.util.stream.Collectors;
  * <p>A word is a string, which stands for its UTF-8, or {@code {"base64": "..."}} for other bytes.
  *
  * @param file see {@link SentFile}
- * @param output see {@link ExecOutput}; may be a missing node
+ * @param wantsWholeOutput see {@link ExecOutput}
+ * @param warning names the fields that are ignored
  */
 record ExecPayload(
     List<Bytes> words,
@@ -35,15 +37,19 @@ record ExecPayload(
     Map<String, Bytes> env,
     Optional<Duration> timeout,
     Optional<JsonNode> file,
-    JsonNode output) {
+    boolean wantsWholeOutput,
+    Optional<String> warning) {
   private static final List<String> FIELDS =
       List.of("command", "cwd", "env", "timeout", "file", "output");
   private static final String PLACEHOLDER = "{}";
+  private static final String WHOLE = "whole";
+  private static final String IGNORED =
+      "the peer has ignored '%.200s' in the payload; an 'exec' knows command, cwd, env, timeout and \"output\": \"whole\"";
 
   /**
    * Reads a payload.
    *
-   * @throws PermanentFailure if the payload is malformed, or has an unknown field
+   * @throws PermanentFailure if the payload is malformed, or has a misspelt field
    */
   static ExecPayload parse(byte[] bytes) {
     JsonNode json =
@@ -54,13 +60,6 @@ record ExecPayload(
                     refusal(
                         "the payload of an 'exec' is {\"command\": [\"program\", \"argument\", ...]}; not '%s'",
                         Bytes.wrap(bytes).asUtf8().trim()));
-    for (Map.Entry<String, JsonNode> field : json.properties()) {
-      if (!FIELDS.contains(field.getKey())) {
-        throw refusal(
-            "the payload of an 'exec' has the unknown field '%s'; its fields are %s",
-            field.getKey(), String.join(", ", FIELDS));
-      }
-    }
     List<Bytes> words = new ArrayList<>();
     json.path("command").forEach(it -> words.add(word(it, "a word of the command")));
     return new ExecPayload(
@@ -69,7 +68,30 @@ record ExecPayload(
         optional(json, "env").map(ExecPayload::env).orElse(Map.of()),
         optional(json, "timeout").map(ExecPayload::timeout),
         optional(json, "file"),
-        json.path("output"));
+        WHOLE.equals(json.path("output").textValue()),
+        warning(json));
+  }
+
+  /** Returns the warning about fields of the user's own. Refuses a near miss of an absent field. */
+  private static Optional<String> warning(JsonNode json) {
+    List<String> absent = FIELDS.stream().filter(it -> !json.has(it)).toList();
+    List<String> ignored = new ArrayList<>();
+    for (Map.Entry<String, JsonNode> field : json.properties()) {
+      String name = field.getKey();
+      if (FIELDS.contains(name)) {
+        continue;
+      } else if (Spelling.nearest(name, absent).isPresent()) {
+        throw refusal(
+            "the payload of an 'exec' has no field '%s'; %s", name, Spelling.remedy(name, absent));
+      }
+      ignored.add(name);
+    }
+    optional(json, "output")
+        .filter(it -> !WHOLE.equals(it.textValue()))
+        .ifPresent(it -> ignored.add("output"));
+    return Optional.of(String.join("', '", ignored))
+        .filter(it -> !ignored.isEmpty())
+        .map(IGNORED::formatted);
   }
 
   private static Optional<JsonNode> optional(JsonNode json, String field) {
@@ -152,7 +174,7 @@ record ExecPayload(
     if (filled.equals(words)) {
       filled.add(path);
     }
-    return new ExecPayload(filled, cwd, env, timeout, file, output);
+    return new ExecPayload(filled, cwd, env, timeout, file, wantsWholeOutput, warning);
   }
 
   String program() {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.FakeMemory;
+import dev.mesh.process.LeftProcess;
 import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.service.ExecSettings;
@@ -103,7 +104,8 @@ class ExecKindTest {
       quoteCharacter = '`',
       textBlock =
           """
-          {'command': ['true'], 'dir': '/'}              | unknown field 'dir'
+          {'command': ['true'], 'timout': '1s'}          | did you mean 'timeout'?
+          {'command': ['true'], 'cdw': '/'}              | did you mean 'cwd'?
           {'command': 'true'}                            | the payload of an 'exec' is
           {'command': ['true', ['a']]}                   | a word of the command is ["a"]
           {'command': ['true', 'a\\u0000']}              | without a zero byte
@@ -121,6 +123,28 @@ class ExecKindTest {
           """)
   void refusesForGood(String payload, String message) {
     assertFails(PermanentFailure.class, message, payload);
+  }
+
+  @Test
+  void warnsOfFieldsOfTheUsersOwn() throws Exception {
+    JsonNode result = run("{'command': ['echo', 'a'], 'comment': 'nightly', 'output': 'a.pdf'}");
+    assertEquals("a\n", result.path("stdout").asText());
+    assertTrue(
+        result.path("warning").asText().contains("ignored 'comment', 'output'"), result::toString);
+    assertFalse(run("{'command': ['true'], 'output': null}").has("warning"));
+    assertFalse(run("{'command': ['true'], 'output': 'whole'}").has("warning"));
+  }
+
+  @Test
+  void onlyACommandThatSucceedsLeavesBackgroundProcesses() throws Exception {
+    String payload =
+        "{'command': ['sh', '-c', 'sleep 600 >/dev/null 2>&1 & echo $! > pid; %s'], 'cwd': 'FOLDER', 'timeout': '%s'}";
+    run(payload.formatted("true", "5m"));
+    assertTrue(LeftProcess.endIfRunning(folder.resolve("pid")));
+    assertFails(IllegalStateException.class, "exit code 1", payload.formatted("false", "5m"));
+    assertFalse(LeftProcess.endIfRunning(folder.resolve("pid")));
+    assertFails(IllegalStateException.class, "killed after", payload.formatted("wait", "500ms"));
+    assertFalse(LeftProcess.endIfRunning(folder.resolve("pid")));
   }
 
   @Test

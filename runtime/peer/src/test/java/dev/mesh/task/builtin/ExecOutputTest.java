@@ -9,8 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import dev.mesh.http.FakeMemory;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Listing;
@@ -31,6 +29,7 @@ import java.nio.channels.Pipe;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -39,8 +38,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class ExecOutputTest {
-  private static final JsonNode WHOLE = TextNode.valueOf("whole");
-  private static final JsonNode PLAIN = MissingNode.getInstance();
+  private static final boolean WHOLE = true;
+  private static final boolean PLAIN = false;
   private static final long GROUP_BYTES = 1 << 20;
 
   private final FakeMemory chunks = new FakeMemory("output-t");
@@ -65,7 +64,7 @@ class ExecOutputTest {
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
-  private ExecOutput output(JsonNode wanted) {
+  private ExecOutput output(boolean wanted) {
     int number = attempt;
     TaskContext context =
         proxy(
@@ -78,17 +77,17 @@ class ExecOutputTest {
                   case "print" -> hasPrinted.getAndSet(true);
                   default -> null;
                 });
-    return new ExecOutput(context, wanted, 256 * 1024, name -> memory);
+    return new ExecOutput(context, wanted, Optional.empty(), 256 * 1024, name -> memory);
   }
 
-  private JsonNode result(JsonNode wanted, int exitCode, byte[] out, byte[] err) throws Exception {
+  private JsonNode result(boolean wanted, int exitCode, byte[] out, byte[] err) throws Exception {
     try (ExecOutput output = output(wanted)) {
       output.read(new ByteArrayInputStream(out), new ByteArrayInputStream(err));
       return Json.MAPPER.readTree(output.result("job " + "x".repeat(3_000), exitCode, false));
     }
   }
 
-  private String error(JsonNode wanted, byte[] out, byte[] err) {
+  private String error(boolean wanted, byte[] out, byte[] err) {
     String error =
         assertThrows(IllegalStateException.class, () -> result(wanted, 3, out, err)).getMessage();
     assertEquals(error, RunTexts.shortenError(error));
@@ -112,7 +111,7 @@ class ExecOutputTest {
   @Test
   void smallOutputKeepsItsBytesWithoutAWrite() throws Exception {
     byte[] latin = "café".getBytes(ISO_8859_1);
-    for (JsonNode wanted : List.of(PLAIN, WHOLE)) {
+    for (boolean wanted : List.of(PLAIN, WHOLE)) {
       assertEquals(
           "{\"exitCode\":0,\"stdout\":\"caf\ufffd\",\"stdoutBase64\":\"Y2Fm6Q==\",\"stderr\":\"é\",\"truncated\":false}",
           result(wanted, 0, latin, utf8("é")).toString());
@@ -190,8 +189,8 @@ class ExecOutputTest {
     try (ExecOutput output = output(WHOLE)) {
       output.read(new ByteArrayInputStream(utf8("so far")), InputStream.nullInputStream());
       assertEquals(
-          "too slow\n{\"cwdMissing\":true,\"stdout\":\"so far\",\"stderr\":\"\",\"truncated\":false}",
-          output.failure("too slow", true).getMessage());
+          "'job' was killed after PT1S; too slow\n{\"cwdMissing\":true,\"stdout\":\"so far\",\"stderr\":\"\",\"truncated\":false}",
+          output.timeoutError("job", Duration.ofSeconds(1), "; too slow", true));
     }
   }
 
@@ -206,12 +205,5 @@ class ExecOutputTest {
       JsonNode result = Json.MAPPER.readTree(output.result("job", 0, false));
       assertEquals("started", result.get("stdout").asText());
     }
-  }
-
-  @Test
-  void refusesAnUnknownWish() {
-    PermanentFailure refusal =
-        assertThrows(PermanentFailure.class, () -> output(TextNode.valueOf("all")));
-    assertTrue(refusal.getMessage().contains("\"all\"; write \"whole\""), refusal::getMessage);
   }
 }
