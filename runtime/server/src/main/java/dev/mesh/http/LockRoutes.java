@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
-import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
@@ -15,6 +14,7 @@ import dev.mesh.lock.Locks;
 import dev.mesh.protocols.locks.Claim;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
+import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -86,7 +86,7 @@ final class LockRoutes {
             JsonFields.text(json, "session").orElseThrow(LockRoutes::noSession),
             name,
             permits(json),
-            JsonFields.waitOf(json, settings.maxWait()).orElse(Duration.ZERO))
+            Json.waitOf(JsonFields.text(json, "wait"), settings.maxWait()).orElse(Duration.ZERO))
         .thenApply(
             token -> JsonNodeFactory.instance.objectNode().put("name", name).put("token", token));
   }

@@ -8,7 +8,6 @@ import dev.mesh.http.access.Role;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
-import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.ClaimJson;
@@ -22,6 +21,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
+import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -147,7 +147,7 @@ final class WorkRoutes {
         Set.copyOf(JsonFields.texts(json, "capabilities")),
         JsonFields.text(json, "task"),
         JsonFields.integer(json, "max").orElse(1),
-        JsonFields.waitOf(json, settings.maxWait()).orElse(Duration.ZERO),
+        Json.waitOf(JsonFields.text(json, "wait"), settings.maxWait()).orElse(Duration.ZERO),
         JsonFields.duration(json, "lease").orElse(DEFAULT_LEASE),
         JsonFields.text(json, "session"));
   }

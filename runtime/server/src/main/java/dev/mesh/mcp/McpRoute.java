@@ -3,12 +3,12 @@ package dev.mesh.mcp;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import dev.mesh.wire.JsonFields;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -49,7 +49,7 @@ public final class McpRoute {
     byte[] body = call.body();
     call.reserveTrees(body, TREES);
     String message =
-        Json.utf8(body)
+        JsonFields.utf8(body)
             .orElseThrow(() -> Problem.invalid("the body is not UTF-8; send JSON in UTF-8"));
     return endpoints
         .computeIfAbsent(agent.seesAllTools(), this::load)

@@ -8,6 +8,7 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.swarm.SwarmException;
 import dev.mesh.task.TasksException;
+import dev.mesh.wire.WireException;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -83,8 +84,8 @@ public final class Problem extends RuntimeException {
     if (failure instanceof DecisionException it) {
       return of(it, it.code(), it.code().httpStatus(), it.outcomeKnown());
     }
-    if (failure instanceof SwarmException refusal) {
-      return invalid(refusal.getMessage());
+    if (failure instanceof SwarmException || failure instanceof WireException) {
+      return invalid(failure.getMessage());
     }
     if (failure instanceof LockException refusal) {
       return of(refusal);

@@ -9,13 +9,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ExactJson;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.DurationText;
 import dev.mesh.protocols.Spelling;
+import dev.mesh.wire.JsonFields;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -42,17 +39,10 @@ public final class Json {
 
   private static final int NODE_BYTES = 64;
 
-  /** What the JDK's decoder writes for bytes that are not UTF-8. */
-  private static final char REPLACEMENT = 0xFFFD;
-
   private Json() {}
 
   public static byte[] bytes(JsonNode json) {
-    try {
-      return MAPPER.writeValueAsBytes(json);
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("a tree can always be written", e);
-    }
+    return JsonFields.compact(json);
   }
 
   public static JsonNode readTree(byte[] json) {
@@ -71,15 +61,7 @@ public final class Json {
 
   /** Refuses unknown fields, because a misspelt field would otherwise be ignored. */
   public static void refuseUnknownFields(String what, JsonNode object, Set<String> known) {
-    object
-        .fieldNames()
-        .forEachRemaining(
-            name -> {
-              if (!known.contains(name)) {
-                throw Problem.invalid(
-                    what + " has no field '" + name + "'; " + Spelling.remedy(name, known));
-              }
-            });
+    JsonFields.refuseUnknown(what, object, known);
   }
 
   /** Refuses unknown query parameters, because a misspelt one would otherwise be ignored. */
@@ -96,12 +78,7 @@ public final class Json {
   }
 
   public static Duration duration(String name, String text) {
-    return DurationText.parse(text)
-        .orElseThrow(
-            () ->
-                Problem.invalid(
-                    "'%s' must be a duration like 30s or PT30S, not \"%.100s\""
-                        .formatted(name, text)));
+    return JsonFields.duration(name, text);
   }
 
   /** Returns how long a long-polling request may wait: {@code text}, at most {@code max}. */
@@ -111,20 +88,7 @@ public final class Json {
 
   /** Writes bytes as text if they are UTF-8, else as base64 in the field {@code <name>Base64}. */
   public static void putBytes(ObjectNode json, String name, Bytes value) {
-    byte[] bytes = value.toArray();
-    utf8(bytes)
-        .ifPresentOrElse(
-            text -> json.put(name, text),
-            () -> json.put(name + "Base64", Base64.getEncoder().encodeToString(bytes)));
-  }
-
-  /** Decodes bytes; empty if they are not UTF-8. */
-  public static Optional<String> utf8(byte[] bytes) {
-    String text = new String(bytes, StandardCharsets.UTF_8);
-    boolean isExact =
-        text.indexOf(REPLACEMENT) < 0
-            || Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes);
-    return isExact ? Optional.of(text) : Optional.empty();
+    JsonFields.putBytes(json, name, value);
   }
 
   /** Estimates the memory that the parsed form of {@code json} takes, without parsing it. */

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
-import dev.mesh.http.body.JsonFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.ledger.Trace;
@@ -15,6 +14,8 @@ import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.WireException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -67,7 +68,7 @@ public final class TaskJson {
       ObjectNode known = root.deepCopy();
       ExtraFields.removeFrom(known);
       parse(known, Instant.now());
-    } catch (TasksException e) {
+    } catch (TasksException | WireException e) {
       throw Problem.of(e);
     }
     return root;

@@ -1,7 +1,7 @@
 package dev.mesh.http.route;
 
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
+import dev.mesh.wire.JsonFields;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -82,7 +82,7 @@ public record Target(List<String> segments, Map<String, List<String>> query) {
         bytes.write(encoded.charAt(i));
       }
     }
-    return Json.utf8(bytes.toByteArray())
+    return JsonFields.utf8(bytes.toByteArray())
         .orElseThrow(
             () -> Problem.invalid("'%.200s' is not percent-encoded UTF-8".formatted(encoded)));
   }

@@ -2,10 +2,10 @@ package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.EventJson;
 import dev.mesh.metrics.Metric;
+import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;

@@ -2,12 +2,12 @@ package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.JsonFields;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.DiagnosisJson;
 import dev.mesh.http.json.PeerJson;
 import dev.mesh.protocols.swarm.Reservations;
 import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.wire.JsonFields;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;

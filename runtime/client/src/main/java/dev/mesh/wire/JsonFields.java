@@ -1,27 +1,52 @@
-package dev.mesh.http.body;
+package dev.mesh.wire;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.http.api.Problem;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.DurationText;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.Spelling;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
  * Reads the fields of a JSON object. A missing or null field gives an empty result. A value of the
- * wrong type throws a {@link Problem} that names the field and the value.
+ * wrong type throws a {@link WireException} that names the field and the value.
  */
 public final class JsonFields {
   private static final int MAX_BRIEF = 60;
+  private static final ObjectMapper WRITER = new ObjectMapper();
+
+  /** What the JDK's decoder writes for bytes that are not UTF-8. */
+  private static final char REPLACEMENT = 0xFFFD;
 
   private JsonFields() {}
+
+  /** Refuses unknown fields, because a misspelt field would otherwise be ignored. */
+  public static void refuseUnknown(String what, JsonNode object, Set<String> known) {
+    for (Map.Entry<String, JsonNode> field : object.properties()) {
+      String name = field.getKey();
+      if (!known.contains(name)) {
+        throw new WireException(
+            what + " has no field '" + name + "'; " + Spelling.remedy(name, known));
+      }
+    }
+  }
 
   public static Optional<String> text(JsonNode object, String name) {
     return string(object, name).map(text -> wellFormed(name, text));
@@ -35,14 +60,14 @@ public final class JsonFields {
     return string(object, name).map(text -> isWellFormed(text) ? text : escaped(text));
   }
 
-  private static Optional<String> string(JsonNode object, String name) {
+  static Optional<String> string(JsonNode object, String name) {
     return find(object, name, JsonNode::isTextual, "a string").map(JsonNode::textValue);
   }
 
   /** Refuses half of a surrogate pair, which JSON can express and UTF-8 cannot. */
   private static String wellFormed(String name, String text) {
     if (!isWellFormed(text)) {
-      throw Problem.invalid(
+      throw new WireException(
           "'%s' has half of a surrogate pair, which is no text: \"%.100s\"; send whole characters, or bytes as base64"
               .formatted(name, escaped(text)));
     }
@@ -69,7 +94,39 @@ public final class JsonFields {
   }
 
   public static Optional<Duration> duration(JsonNode object, String name) {
-    return text(object, name).map(text -> Json.duration(name, text));
+    return text(object, name).map(text -> duration(name, text));
+  }
+
+  /** Parses the value of a field or of a query parameter. */
+  public static Duration duration(String name, String text) {
+    return DurationText.parse(text)
+        .orElseThrow(() -> notA("a duration like 30s or PT30S", name, text));
+  }
+
+  static Optional<Instant> instant(JsonNode object, String name) {
+    return parsed(object, name, Instant::parse, "a time like 2030-01-31T12:00:00Z");
+  }
+
+  static Optional<URI> url(JsonNode object, String name) {
+    return parsed(object, name, URI::create, "a URL like https://example.org/ended");
+  }
+
+  static Optional<PeerId> peer(JsonNode object, String name) {
+    return parsed(object, name, PeerId::new, "the id of a peer");
+  }
+
+  private static <T> Optional<T> parsed(
+      JsonNode object, String name, Function<String, T> parser, String wanted) {
+    Optional<String> text = text(object, name);
+    try {
+      return text.map(parser);
+    } catch (DateTimeException | IllegalArgumentException e) {
+      throw notA(wanted, name, text.orElseThrow());
+    }
+  }
+
+  private static WireException notA(String wanted, String name, String text) {
+    return new WireException("'%s' must be %s, not \"%.100s\"".formatted(name, wanted, text));
   }
 
   /** Reads a time, or a duration from {@code now}. */
@@ -81,17 +138,10 @@ public final class JsonFields {
     try {
       return DurationText.parse(text).map(now::plus).orElseGet(() -> Instant.parse(text));
     } catch (DateTimeException | ArithmeticException e) {
-      throw Problem.invalid(
+      throw new WireException(
           "'%s' must be a duration like 20s or a time like 2030-01-31T12:00:00Z, not \"%s\""
               .formatted(name, text));
     }
-  }
-
-  /**
-   * Returns how long a long-polling request may wait: the field {@code wait}, at most {@code max}.
-   */
-  public static Optional<Duration> waitOf(JsonNode object, Duration max) {
-    return Json.waitOf(text(object, "wait"), max);
   }
 
   public static Optional<Integer> integer(JsonNode object, String name) {
@@ -130,9 +180,9 @@ public final class JsonFields {
         .orElse(List.of());
   }
 
-  private static Problem notWhole(String name, JsonNode value) {
+  private static WireException notWhole(String name, JsonNode value) {
     String wanted = value.isIntegralNumber() ? "a whole number nearer to 0" : "a whole number";
-    return Problem.invalid("'%s' must be %s, not %s".formatted(name, wanted, brief(value)));
+    return new WireException("'%s' must be %s, not %s".formatted(name, wanted, brief(value)));
   }
 
   public static List<String> texts(JsonNode object, String name) {
@@ -147,7 +197,7 @@ public final class JsonFields {
       }
     }
     if (!value.isArray() || texts.size() != value.size()) {
-      throw Problem.invalid(
+      throw new WireException(
           "'%s' must be an array of strings, not %s".formatted(name, brief(value)));
     }
     return texts;
@@ -162,7 +212,7 @@ public final class JsonFields {
     Optional<JsonNode> value = find(object, name);
     if (base64.isPresent()) {
       if (value.isPresent()) {
-        throw Problem.invalid(
+        throw new WireException(
             "'%s' and '%sBase64' exclude each other; send only one".formatted(name, name));
       }
       return base64.map(text -> decode(name, text));
@@ -171,27 +221,55 @@ public final class JsonFields {
         it ->
             it.isTextual()
                 ? Bytes.utf8(wellFormed(name, it.textValue()))
-                : Bytes.wrap(Json.bytes(it)));
+                : Bytes.wrap(compact(it)));
+  }
+
+  /** Writes a tree without white space. */
+  public static byte[] compact(JsonNode json) {
+    try {
+      return WRITER.writeValueAsBytes(json);
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("a tree can always be written", e);
+    }
+  }
+
+  /** Writes bytes as text if they are UTF-8, else as base64 in the field {@code <name>Base64}. */
+  public static void putBytes(ObjectNode json, String name, Bytes value) {
+    byte[] bytes = value.toArray();
+    utf8(bytes).ifPresentOrElse(text -> json.put(name, text), () -> putBase64(json, name, bytes));
+  }
+
+  static void putBase64(ObjectNode json, String name, byte[] bytes) {
+    json.put(name + "Base64", Base64.getEncoder().encodeToString(bytes));
+  }
+
+  /** Decodes bytes; empty if they are not UTF-8. */
+  public static Optional<String> utf8(byte[] bytes) {
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    boolean isExact =
+        text.indexOf(REPLACEMENT) < 0
+            || Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes);
+    return isExact ? Optional.of(text) : Optional.empty();
   }
 
   private static Bytes decode(String name, String base64) {
     try {
       return Bytes.wrap(Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {
-      throw Problem.invalid("'%sBase64' is not base64".formatted(name));
+      throw new WireException("'%sBase64' is not base64".formatted(name));
     }
   }
 
-  private static Optional<JsonNode> find(
+  static Optional<JsonNode> find(
       JsonNode object, String name, Predicate<JsonNode> hasType, String type) {
     Optional<JsonNode> value = find(object, name);
     if (value.filter(hasType.negate()).isPresent()) {
-      throw Problem.invalid("'%s' must be %s, not %s".formatted(name, type, brief(value.get())));
+      throw new WireException("'%s' must be %s, not %s".formatted(name, type, brief(value.get())));
     }
     return value;
   }
 
-  private static Optional<JsonNode> find(JsonNode object, String name) {
+  static Optional<JsonNode> find(JsonNode object, String name) {
     JsonNode value = object.path(name);
     return value.isMissingNode() || value.isNull() ? Optional.empty() : Optional.of(value);
   }

@@ -1,0 +1,191 @@
+package dev.mesh.wire;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/** Reads and writes the values of fields by their Java types. {@link Wire} has the table. */
+final class Values {
+
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+  /**
+   * A type without parts.
+   *
+   * @param absent the value of an absent field; null if the field must be there
+   */
+  private record Scalar(BiFunction<JsonNode, String, Optional<?>> reader, Object absent) {}
+
+  private static final Map<Type, Scalar> SCALARS =
+      Map.ofEntries(
+          Map.entry(int.class, new Scalar(JsonFields::integer, 0)),
+          Map.entry(Integer.class, new Scalar(JsonFields::integer, 0)),
+          Map.entry(long.class, new Scalar(JsonFields::number, 0L)),
+          Map.entry(Long.class, new Scalar(JsonFields::number, 0L)),
+          Map.entry(double.class, new Scalar(JsonFields::decimal, 0.0)),
+          Map.entry(Double.class, new Scalar(JsonFields::decimal, 0.0)),
+          Map.entry(boolean.class, new Scalar(JsonFields::flag, false)),
+          Map.entry(Boolean.class, new Scalar(JsonFields::flag, false)),
+          Map.entry(String.class, new Scalar(JsonFields::text, "")),
+          Map.entry(Bytes.class, new Scalar(JsonFields::bytes, Bytes.EMPTY)),
+          Map.entry(Duration.class, new Scalar(JsonFields::duration, Duration.ZERO)),
+          Map.entry(Instant.class, new Scalar(JsonFields::instant, null)),
+          Map.entry(URI.class, new Scalar(JsonFields::url, null)),
+          Map.entry(PeerId.class, new Scalar(JsonFields::peer, null)),
+          Map.entry(JsonNode.class, new Scalar(JsonFields::find, MissingNode.getInstance())));
+
+  private Values() {}
+
+  static JsonNode write(Object value) {
+    if (value instanceof String
+        || value instanceof Instant
+        || value instanceof Duration
+        || value instanceof PeerId
+        || value instanceof URI) {
+      return NODES.textNode(value.toString());
+    } else if (value instanceof Integer it) {
+      return NODES.numberNode(it);
+    } else if (value instanceof Long it) {
+      return NODES.numberNode(it);
+    } else if (value instanceof Double it) {
+      return NODES.numberNode(it);
+    } else if (value instanceof Boolean it) {
+      return NODES.booleanNode(it);
+    } else if (value instanceof Enum<?> it) {
+      return NODES.textNode(text(it));
+    } else if (value instanceof JsonNode it) {
+      return it;
+    } else if (value instanceof Record it) {
+      return Wire.write(it);
+    } else if (value instanceof Collection<?> all) {
+      ArrayNode array = NODES.arrayNode();
+      all.forEach(it -> array.add(write(it)));
+      return array;
+    } else if (value instanceof Map<?, ?> all) {
+      ObjectNode object = NODES.objectNode();
+      all.forEach((key, it) -> object.set(key.toString(), write(it)));
+      return object;
+    }
+    throw new IllegalArgumentException(value.getClass() + " has no form in JSON; see Wire");
+  }
+
+  private static String text(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  static boolean isUnset(Object value) {
+    Scalar scalar = SCALARS.get(value.getClass());
+    return (scalar != null && value.equals(scalar.absent()))
+        || value instanceof MissingNode
+        || (value instanceof Collection<?> all && all.isEmpty())
+        || (value instanceof Map<?, ?> map && map.isEmpty());
+  }
+
+  /** Reads a field of an object; empty if the field is absent or null. */
+  static Optional<?> read(JsonNode object, String name, Type type, boolean isStrict) {
+    Class<?> raw = rawOf(type);
+    if (type == String.class && !isStrict) {
+      return JsonFields.string(object, name);
+    } else if (SCALARS.containsKey(type)) {
+      return SCALARS.get(type).reader().apply(object, name);
+    } else if (raw.isEnum()) {
+      return JsonFields.text(object, name).map(it -> constant(name, it, raw));
+    } else if (raw == List.class || raw == Set.class) {
+      return JsonFields.find(object, name)
+          .map(any -> list(object, name, elementOf(type), isStrict))
+          .map(it -> raw == List.class ? it : Collections.unmodifiableSet(new LinkedHashSet<>(it)));
+    }
+    Wire.Described described = raw.getAnnotation(Wire.Described.class);
+    String wanted = described == null ? "an object" : "an object like " + described.like();
+    Optional<JsonNode> found = JsonFields.find(object, name, JsonNode::isObject, wanted);
+    if (raw == ObjectNode.class) {
+      return found;
+    } else if (raw == Map.class) {
+      return found.map(it -> map(it, elementOf(type), isStrict));
+    }
+    String what = described == null ? "'" + name + "'" : described.as();
+    Class<? extends Record> record = raw.asSubclass(Record.class);
+    return found.map(it -> isStrict ? Wire.parse(what, it, record) : Wire.read(it, record));
+  }
+
+  private static Object constant(String name, String text, Class<?> type) {
+    List<String> all = Stream.of(type.getEnumConstants()).map(it -> text((Enum<?>) it)).toList();
+    if (!all.contains(text)) {
+      String choices = String.join(", ", all).replaceFirst(", (?!.*,)", " or ");
+      throw new WireException("'%s' must be %s, not \"%.100s\"".formatted(name, choices, text));
+    }
+    return type.getEnumConstants()[all.indexOf(text)];
+  }
+
+  private static List<?> list(JsonNode object, String name, Type element, boolean isStrict) {
+    if (element == String.class && isStrict) {
+      return JsonFields.texts(object, name);
+    }
+    boolean hasObjects = !SCALARS.containsKey(element) && rawOf(element).isRecord();
+    Stream<JsonNode> values =
+        hasObjects
+            ? JsonFields.objects(object, name).stream()
+            : JsonFields.find(object, name, JsonNode::isArray, "an array")
+                .orElseThrow()
+                .valueStream();
+    return values
+        .map(it -> present(NODES.objectNode().set(name, it), name, element, isStrict))
+        .toList();
+  }
+
+  private static Map<String, Object> map(JsonNode object, Type element, boolean isStrict) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    object.fieldNames().forEachRemaining(it -> all.put(it, present(object, it, element, isStrict)));
+    return Collections.unmodifiableMap(all);
+  }
+
+  private static Object present(JsonNode object, String name, Type type, boolean isStrict) {
+    Optional<?> value = read(object, name, type, isStrict);
+    return value.isPresent() ? value.get() : absent(name, type);
+  }
+
+  /** Returns the value of a field that is absent, or throws if its type has no such value. */
+  static Object absent(String name, Type type) {
+    Class<?> raw = rawOf(type);
+    Scalar scalar = SCALARS.get(type);
+    if (scalar != null && scalar.absent() != null) {
+      return scalar.absent();
+    } else if (scalar != null || raw.isEnum()) {
+      throw new WireException("'%s' is missing; add it".formatted(name));
+    }
+    ObjectNode empty = NODES.objectNode();
+    empty.set(
+        name, Collection.class.isAssignableFrom(raw) ? NODES.arrayNode() : NODES.objectNode());
+    return read(empty, name, type, false).orElseThrow();
+  }
+
+  /** Returns the last type argument, such as the values' type of a map. */
+  static Type elementOf(Type type) {
+    Type[] arguments = ((ParameterizedType) type).getActualTypeArguments();
+    return arguments[arguments.length - 1];
+  }
+
+  private static Class<?> rawOf(Type type) {
+    return (Class<?>) (type instanceof ParameterizedType it ? it.getRawType() : type);
+  }
+}
