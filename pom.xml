@@ -342,7 +342,7 @@
                 <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/lock/SessionClock.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/lock/SessionClock.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>

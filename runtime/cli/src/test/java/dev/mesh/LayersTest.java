@@ -20,7 +20,6 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
-import dev.mesh.persistence.serialization.JsonValues;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -114,8 +113,7 @@ class LayersTest {
               resideInAPackage("dev.mesh.http.."),
               belongToAnyOf(OpenCalls.class, Errors.class, Failures.class, Stages.class))
           .ignoreDependency(
-              resideInAPackage("dev.mesh.mcp.."),
-              belongToAnyOf(JsonValues.class, Failures.class, Stages.class));
+              resideInAPackage("dev.mesh.mcp.."), belongToAnyOf(Failures.class, Stages.class));
 
   @ArchTest
   static final ArchRule httpUsesPublicInterfacesOnly =

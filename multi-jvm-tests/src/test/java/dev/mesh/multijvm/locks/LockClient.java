@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.lock.SessionClock;
+import dev.mesh.client.lock.SessionClock;
 import dev.mesh.protocols.locks.SessionLease;
 import dev.mesh.protocols.locks.SessionLease.Moment;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 /**
  * Converts the objects of an application to and from JSON. Begin with {@link
- * dev.mesh.json.MeshJson}. The mesh's own formats do not use this package.
+ * dev.mesh.json.MeshJson}. The mesh's own records have a mapper of their own, {@code JsonValues}.
  */
 @API(status = API.Status.STABLE)
 package dev.mesh.json;

@@ -2,10 +2,10 @@ package dev.mesh.backup;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.json.JsonValues;
 import dev.mesh.pbft.PbftBackup;
 import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.raftlog.GroupCopy;
-import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.ReadOnlyStore;
 import dev.mesh.persistence.store.StoreSettings;

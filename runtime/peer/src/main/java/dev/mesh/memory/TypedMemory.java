@@ -1,10 +1,10 @@
 package dev.mesh.memory;
 
 import dev.mesh.callbacks.Callbacks;
+import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.persistence.Failures;
-import dev.mesh.persistence.serialization.JsonValues;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.json.JsonValues;
 import dev.mesh.persistence.machine.GroupChanges;
 import dev.mesh.persistence.machine.GroupStore;
 import dev.mesh.persistence.migration.Migrations;
 import dev.mesh.persistence.migration.Rewrite;
 import dev.mesh.persistence.raftlog.GroupCopy;
-import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.persistence.store.Keyspace;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.PeerIdentity;

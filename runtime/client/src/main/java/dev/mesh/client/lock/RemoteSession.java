@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
-import dev.mesh.lock.SessionClock;
 import dev.mesh.protocols.locks.SessionLease;
 import java.lang.System.Logger.Level;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.mesh.decision.service;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.decision.Decisions;
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmException;

@@ -2,11 +2,11 @@ package dev.mesh.lock.service;
 
 import dev.mesh.callbacks.Callbacks;
 import dev.mesh.callbacks.Lane;
+import dev.mesh.client.lock.SessionClock;
 import dev.mesh.lock.Election;
 import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.MeshLock;
 import dev.mesh.lock.Session;
-import dev.mesh.lock.SessionClock;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.locks.LockAnswer;
 import dev.mesh.protocols.locks.LockCommand;

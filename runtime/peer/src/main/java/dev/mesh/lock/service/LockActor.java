@@ -1,6 +1,6 @@
 package dev.mesh.lock.service;
 
-import dev.mesh.lock.SessionClock;
+import dev.mesh.client.lock.SessionClock;
 import dev.mesh.protocols.locks.Claim;
 import dev.mesh.protocols.locks.LockTable;
 import dev.mesh.protocols.locks.SessionExpiry;

@@ -1,6 +1,6 @@
 package dev.mesh.lock.service;
 
-import dev.mesh.lock.SessionClock;
+import dev.mesh.client.lock.SessionClock;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.locks.LockCommand;

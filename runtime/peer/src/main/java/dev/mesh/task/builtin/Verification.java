@@ -1,7 +1,7 @@
 package dev.mesh.task.builtin;
 
+import dev.mesh.json.JsonValues;
 import dev.mesh.persistence.Stages;
-import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskView;

@@ -1,6 +1,6 @@
 package dev.mesh.task.service;
 
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;

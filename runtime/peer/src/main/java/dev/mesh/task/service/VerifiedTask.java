@@ -1,7 +1,7 @@
 package dev.mesh.task.service;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;

@@ -3,7 +3,7 @@ package dev.mesh.task.builtin;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;

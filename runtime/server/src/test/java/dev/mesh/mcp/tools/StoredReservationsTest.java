@@ -2,7 +2,7 @@ package dev.mesh.mcp.tools;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.swarm.Reservations;
 import java.util.List;

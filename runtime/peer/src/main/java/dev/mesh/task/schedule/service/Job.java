@@ -1,7 +1,7 @@
 package dev.mesh.task.schedule.service;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mesh.persistence.serialization.JsonValues;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;

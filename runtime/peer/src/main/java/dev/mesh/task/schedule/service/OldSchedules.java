@@ -1,10 +1,10 @@
 package dev.mesh.task.schedule.service;
 
+import dev.mesh.json.JsonValues;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
 import dev.mesh.persistence.Stages;
-import dev.mesh.persistence.serialization.JsonValues;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;

@@ -1,4 +1,4 @@
-package dev.mesh.lock;
+package dev.mesh.client.lock;
 
 import dev.mesh.protocols.clock.OwnClocks;
 import dev.mesh.protocols.locks.SessionLease.Moment;

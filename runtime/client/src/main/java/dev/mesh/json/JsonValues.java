@@ -1,12 +1,14 @@
-package dev.mesh.persistence.serialization;
+package dev.mesh.json;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
+import org.apiguardian.api.API;
 
 /** Converts the mesh's own stored records to and from JSON. No application can change this form. */
+@API(status = API.Status.INTERNAL)
 public final class JsonValues {
   /**
    * The mapper uses all Jackson modules on the class path, such as the module for {@code
