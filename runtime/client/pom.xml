@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.mesh</groupId>
     <artifactId>mesh-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>mesh-client</artifactId>
@@ -18,4 +18,27 @@
     <dependency><groupId>com.fasterxml.jackson.datatype</groupId><artifactId>jackson-datatype-jsr310</artifactId><version>${jackson.version}</version></dependency>
     <dependency><groupId>com.fasterxml.jackson.module</groupId><artifactId>jackson-module-parameter-names</artifactId><version>${jackson.version}</version></dependency>
   </dependencies>
+
+  <build>
+    <resources>
+      <resource><directory>src/main/resources</directory><filtering>true</filtering></resource>
+    </resources>
+    <plugins>
+      <!-- Finds the commit for release.properties. Sources without git build all the same. -->
+      <plugin>
+        <groupId>io.github.git-commit-id</groupId>
+        <artifactId>git-commit-id-maven-plugin</artifactId>
+        <version>9.2.0</version>
+        <configuration>
+          <useNativeGit>true</useNativeGit>
+          <failOnNoGitDirectory>false</failOnNoGitDirectory>
+          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+          <abbrevLength>8</abbrevLength>
+          <gitDescribe><abbrev>8</abbrev><match>no-tag</match></gitDescribe>
+          <includeOnlyProperties><includeOnlyProperty>^git.commit.id.describe$</includeOnlyProperty></includeOnlyProperties>
+        </configuration>
+        <executions><execution><goals><goal>revision</goal></goals></execution></executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

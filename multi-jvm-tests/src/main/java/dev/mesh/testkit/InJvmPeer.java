@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import dev.mesh.Mesh;
-import dev.mesh.node.MeshNode;
+import dev.mesh.cli.node.MeshNode;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -5,8 +5,10 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -21,6 +23,10 @@ import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.serialization.JsonValues;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -33,6 +39,13 @@ import org.apache.pekko.pattern.Patterns;
     packages = "dev.mesh",
     importOptions = {ImportOption.DoNotIncludeTests.class, LayersTest.NoTestJars.class})
 class LayersTest {
+  private static final String[] OWN_JARS = {
+    "dev.mesh.cli.bench..",
+    "dev.mesh.protocols.simulation",
+    "dev.mesh.cli.demo..",
+    "dev.mesh.cli.migrate"
+  };
+
   /** Leaves out the helpers that the tests of other modules share. */
   static final class NoTestJars implements ImportOption {
     @Override
@@ -52,11 +65,11 @@ class LayersTest {
           .layer("command line")
           .definedBy("dev.mesh.cli..")
           .layer("node")
-          .definedBy("dev.mesh.node..", "dev.mesh.server..")
+          .definedBy("dev.mesh.server..")
           .layer("http")
           .definedBy("dev.mesh.http..", "dev.mesh.mcp..")
           .layer("peer")
-          .definedBy("dev.mesh", "dev.mesh.peer..")
+          .definedBy("dev.mesh", "dev.mesh.node", "dev.mesh.peer..")
           .layer("decisions")
           .definedBy("dev.mesh.decision..")
           .layer("tasks")
@@ -117,6 +130,29 @@ class LayersTest {
               resideInAPackage("dev.mesh.mcp.."),
               belongToAnyOf(JsonValues.class, Failures.class, Stages.class));
 
+  /** An installation may leave these jars out. */
+  @ArchTest
+  static final ArchRule nothingNeedsTheBenchmarksTheDemoOrTheMigration =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(OWN_JARS)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(OWN_JARS);
+
+  /** The module path refuses a package that two jars have. */
+  @ArchTest
+  static void aPackageLivesInOneJar(JavaClasses classes) {
+    Map<String, Set<String>> jars = new TreeMap<>();
+    for (JavaClass type : classes) {
+      String place = type.getSource().orElseThrow().getUri().toString();
+      jars.computeIfAbsent(type.getPackageName(), it -> new TreeSet<>())
+          .add(place.substring(0, place.lastIndexOf("dev/mesh/")));
+    }
+    jars.values().removeIf(it -> it.size() == 1);
+    assertEquals(Map.of(), jars);
+  }
+
   @ArchTest
   static final ArchRule httpUsesPublicInterfacesOnly =
       noClasses()
@@ -150,7 +186,6 @@ class LayersTest {
               "dev.mesh.callbacks..",
               "dev.mesh.cli..",
               "dev.mesh.client..",
-              "dev.mesh.node..",
               "dev.mesh.persistence.local..",
               "dev.mesh.persistence.store..",
               "dev.mesh.http.wire..")

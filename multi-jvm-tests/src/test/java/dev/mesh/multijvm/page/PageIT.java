@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.cli.node.MeshNode;
 import dev.mesh.cli.security.KeyFolder;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.multijvm.support.Browser;
 import dev.mesh.multijvm.support.Programs;
-import dev.mesh.node.MeshNode;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import dev.mesh.testkit.TestClient;

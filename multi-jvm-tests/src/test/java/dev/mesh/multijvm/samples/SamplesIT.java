@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.cli.node.MeshNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
@@ -17,7 +18,6 @@ import dev.mesh.multijvm.samples.writer.Sample;
 import dev.mesh.multijvm.samples.writer.SampleMesh;
 import dev.mesh.multijvm.support.Programs;
 import dev.mesh.multijvm.support.TestFolders;
-import dev.mesh.node.MeshNode;
 import dev.mesh.persistence.raftlog.GroupInspection;
 import dev.mesh.persistence.raftlog.LogInspector;
 import dev.mesh.persistence.store.StoreSettings;

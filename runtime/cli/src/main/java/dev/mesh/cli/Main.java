@@ -13,8 +13,6 @@ import dev.mesh.cli.coordination.LockCommand;
 import dev.mesh.cli.coordination.LocksCommand;
 import dev.mesh.cli.coordination.ProposeCommand;
 import dev.mesh.cli.coordination.VoteCommand;
-import dev.mesh.cli.demo.DemoCommand;
-import dev.mesh.cli.migrate.MigrateCommand;
 import dev.mesh.cli.operations.BackupCommand;
 import dev.mesh.cli.operations.DiscardCommand;
 import dev.mesh.cli.operations.DoctorCommand;
@@ -33,9 +31,12 @@ import dev.mesh.cli.task.TaskCommand;
 import dev.mesh.cli.task.TaskGroupCommand;
 import dev.mesh.cli.task.TasksCommand;
 import dev.mesh.client.ClientException;
+import dev.mesh.client.Release;
 import dev.mesh.persistence.Failures;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
@@ -68,48 +69,59 @@ import picocli.CommandLine.Spec;
     })
 public final class Main implements Runnable {
   private static final List<Class<?>> COMMANDS =
-      List.of(
-          DemoCommand.class,
-          UpCommand.class,
-          RunCommand.class,
-          SubmitCommand.class,
-          TaskCommand.class,
-          TasksCommand.class,
-          CancelCommand.class,
-          RetryCommand.class,
-          SignalCommand.class,
-          ScheduleCommand.class,
-          TaskGroupCommand.class,
-          PauseCommand.class,
-          PauseCommand.Resume.class,
-          KvCommand.class,
-          LockCommand.class,
-          LocksCommand.class,
-          ProposeCommand.class,
-          VoteCommand.class,
-          DecisionCommand.class,
-          PeersCommand.class,
-          EventsCommand.class,
-          StatusCommand.class,
-          ConsensusCommand.class,
-          DrainCommand.class,
-          LeaveCommand.class,
-          ForgetCommand.class,
-          DiscardCommand.class,
-          UpgradeCommand.class,
-          DoctorCommand.class,
-          BackupCommand.class,
-          RestoreCommand.class,
-          MigrateCommand.class,
-          KeysCommand.class,
-          TokenCommand.class,
-          McpCommand.class,
-          LogCommand.class,
-          BenchCommand.class,
-          CompletionCommand.class,
-          HelpCommand.class);
+      Stream.of(
+              inOwnJar("demo.DemoCommand"),
+              UpCommand.class,
+              RunCommand.class,
+              SubmitCommand.class,
+              TaskCommand.class,
+              TasksCommand.class,
+              CancelCommand.class,
+              RetryCommand.class,
+              SignalCommand.class,
+              ScheduleCommand.class,
+              TaskGroupCommand.class,
+              PauseCommand.class,
+              PauseCommand.Resume.class,
+              KvCommand.class,
+              LockCommand.class,
+              LocksCommand.class,
+              ProposeCommand.class,
+              VoteCommand.class,
+              DecisionCommand.class,
+              PeersCommand.class,
+              EventsCommand.class,
+              StatusCommand.class,
+              ConsensusCommand.class,
+              DrainCommand.class,
+              LeaveCommand.class,
+              ForgetCommand.class,
+              DiscardCommand.class,
+              UpgradeCommand.class,
+              DoctorCommand.class,
+              BackupCommand.class,
+              RestoreCommand.class,
+              inOwnJar("migrate.MigrateCommand"),
+              KeysCommand.class,
+              TokenCommand.class,
+              McpCommand.class,
+              LogCommand.class,
+              inOwnJar("bench.BenchCommand"),
+              CompletionCommand.class,
+              HelpCommand.class)
+          .filter(Objects::nonNull)
+          .toList();
 
   @Spec private CommandSpec spec;
+
+  /** Returns a command that has a jar of its own; null if an installation has left that jar out. */
+  private static Class<?> inOwnJar(String name) {
+    try {
+      return Class.forName("dev.mesh.cli." + name, false, Main.class.getClassLoader());
+    } catch (ClassNotFoundException e) {
+      return null;
+    }
+  }
 
   /** Runs one command and ends the process with its exit code. */
   public static void main(String[] args) {
@@ -191,12 +203,11 @@ public final class Main implements Runnable {
     return ExitCode.of(e);
   }
 
-  /** Reads the version that the build wrote into the jar. */
+  /** Answers {@code --version}. */
   static final class Version implements CommandLine.IVersionProvider {
     @Override
     public String[] getVersion() {
-      String version = Main.class.getPackage().getImplementationVersion();
-      return new String[] {"mesh " + (version == null ? "(not from a jar)" : version)};
+      return new String[] {"mesh " + Release.describe()};
     }
   }
 }

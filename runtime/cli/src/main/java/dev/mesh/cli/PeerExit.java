@@ -1,7 +1,7 @@
 package dev.mesh.cli;
 
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.node.MeshNode;
+import dev.mesh.cli.node.MeshNode;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;

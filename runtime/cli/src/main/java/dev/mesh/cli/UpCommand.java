@@ -4,10 +4,10 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.node.Doctor;
+import dev.mesh.cli.node.MeshNode;
+import dev.mesh.cli.node.NodeException;
 import dev.mesh.cli.operations.PeerOptions;
-import dev.mesh.node.Doctor;
-import dev.mesh.node.MeshNode;
-import dev.mesh.node.NodeException;
 import dev.mesh.persistence.Failures;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
     name = "up",
     mixinStandardHelpOptions = true,
     description = "Start a peer. It runs until Ctrl-C or a TERM signal.")
-class UpCommand implements Callable<Integer> {
+public class UpCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private PeerOptions peer;
 
@@ -54,17 +54,17 @@ class UpCommand implements Callable<Integer> {
   }
 
   /** Called when the peer has started. */
-  void onStarted(MeshNode node) {}
+  protected void onStarted(MeshNode node) {}
 
-  final CommandSpec spec() {
+  protected final CommandSpec spec() {
     return spec;
   }
 
-  final String name() {
+  protected final String name() {
     return peer.name();
   }
 
-  Config overrides() {
+  protected Config overrides() {
     return peer.overrides();
   }
 }

@@ -1,8 +1,8 @@
 package dev.mesh.cli;
 
 import dev.mesh.Mesh;
+import dev.mesh.cli.node.MeshNode;
 import dev.mesh.groups.link.EventLoop;
-import dev.mesh.node.MeshNode;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.server.PeerServer;
 import dev.mesh.task.Task;
@@ -40,7 +40,7 @@ final class FaultyPeer extends UpCommand {
   }
 
   @Override
-  void onStarted(MeshNode node) {
+  protected void onStarted(MeshNode node) {
     Mesh mesh = node.mesh().orElseThrow();
     System.out.println(STARTED);
     switch (fault) {

@@ -1,8 +1,8 @@
 package dev.mesh.limits;
 
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.limits.TrialPeer.object;
 import static dev.mesh.limits.TrialPeer.text;
-import static dev.mesh.node.TestNode.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

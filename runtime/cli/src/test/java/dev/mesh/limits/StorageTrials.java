@@ -1,12 +1,12 @@
 package dev.mesh.limits;
 
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.limits.TrialPeer.claimOf;
 import static dev.mesh.limits.TrialPeer.join;
 import static dev.mesh.limits.TrialPeer.list;
 import static dev.mesh.limits.TrialPeer.name;
 import static dev.mesh.limits.TrialPeer.object;
 import static dev.mesh.limits.TrialPeer.until;
-import static dev.mesh.node.TestNode.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;

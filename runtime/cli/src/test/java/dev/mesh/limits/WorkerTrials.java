@@ -1,5 +1,6 @@
 package dev.mesh.limits;
 
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static dev.mesh.limits.TaskTrials.duration;
 import static dev.mesh.limits.TrialPeer.claimOf;
 import static dev.mesh.limits.TrialPeer.join;
@@ -8,7 +9,6 @@ import static dev.mesh.limits.TrialPeer.name;
 import static dev.mesh.limits.TrialPeer.object;
 import static dev.mesh.limits.TrialPeer.text;
 import static dev.mesh.limits.TrialPeer.until;
-import static dev.mesh.node.TestNode.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

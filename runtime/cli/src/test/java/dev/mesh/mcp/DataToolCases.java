@@ -1,7 +1,7 @@
 package dev.mesh.mcp;
 
-import static dev.mesh.node.TestNode.assertHas;
-import static dev.mesh.node.TestNode.json;
+import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -2,8 +2,8 @@ package dev.mesh.mcp;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.MeshClient;
-import dev.mesh.node.TestNode;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.stream.Stream;

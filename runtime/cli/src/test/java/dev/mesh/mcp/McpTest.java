@@ -1,15 +1,15 @@
 package dev.mesh.mcp;
 
-import static dev.mesh.node.TestNode.assertHas;
-import static dev.mesh.node.TestNode.json;
+import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.Credentials;
-import dev.mesh.node.TestNode;
 import io.modelcontextprotocol.client.McpClient;
 import io.modelcontextprotocol.client.McpSyncClient;
 import io.modelcontextprotocol.client.transport.HttpClientStreamableHttpTransport;

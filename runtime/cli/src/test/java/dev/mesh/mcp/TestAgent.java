@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.MeshClient;
 import dev.mesh.http.body.Json;
-import dev.mesh.node.TestNode;
 
 /**
  * An agent that calls tools with revision 2026-07-28 of the MCP protocol. Arguments are in the form

@@ -1,7 +1,7 @@
 package dev.mesh.remote;
 
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.RemoteMesh;
-import dev.mesh.node.TestNode;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;

@@ -1,6 +1,6 @@
 package dev.mesh.remote;
 
-import static dev.mesh.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,6 +1,6 @@
 package dev.mesh.security;
 
-import static dev.mesh.node.TestNode.command;
+import static dev.mesh.cli.node.TestNode.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

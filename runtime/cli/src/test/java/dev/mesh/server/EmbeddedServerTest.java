@@ -1,7 +1,7 @@
 package dev.mesh.server;
 
-import static dev.mesh.node.TestNode.assertHas;
-import static dev.mesh.node.TestNode.command;
+import static dev.mesh.cli.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.command;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ExactJson;
+import dev.mesh.client.Release;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
@@ -17,7 +18,6 @@ import io.modelcontextprotocol.json.schema.jackson2.DefaultJsonSchemaValidator;
 import io.modelcontextprotocol.modern.JsonRpc;
 import java.io.IOException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -25,8 +25,7 @@ import reactor.core.publisher.Sinks;
 /** The helpers for the MCP SDK that {@link LegacyServer} and {@link ModernServer} share. */
 final class Sdk {
   static final String NAME = "mesh";
-  static final String VERSION =
-      Objects.requireNonNullElse(Sdk.class.getPackage().getImplementationVersion(), "unknown");
+  static final String VERSION = Release.version();
   private static final ObjectMapper MAPPER = ExactJson.newMapper();
   static final McpJsonMapper JSON = new JacksonMcpJsonMapper(MAPPER);
   static final JsonSchemaValidator SCHEMAS = new DefaultJsonSchemaValidator();

@@ -1,12 +1,12 @@
 package dev.mesh.cli.bench;
 
 import dev.mesh.cli.bench.load.Counted;
+import dev.mesh.cli.bench.load.JournalBench;
 import dev.mesh.cli.bench.load.Latencies;
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
-import dev.mesh.persistence.local.JournalBench;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.mesh.cli.coordination;
 
-import static dev.mesh.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.Mesh;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.lock.Lease;
 import dev.mesh.lock.Session;
-import dev.mesh.node.TestNode;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.cli.Main;
 import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.node.TestNode;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.protocols.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.mesh.cli.task;
 
-import static dev.mesh.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.mesh.node.TestNode;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.task.Task;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.mesh.pbft.link;
 
-import static dev.mesh.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.client.Ports;
-import dev.mesh.node.TestNode;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;

@@ -3,7 +3,7 @@ package dev.mesh.task.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.node.TestNode;
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
 import io.opentelemetry.api.trace.Span;

@@ -1,13 +1,13 @@
 package dev.mesh.cli.demo.shop;
 
-import static dev.mesh.node.TestNode.assertHas;
+import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.RemoteMesh;
-import dev.mesh.node.TestNode;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.nio.file.Path;
