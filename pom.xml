@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.mesh</groupId>
   <artifactId>mesh-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Mesh Coordinator</name>
   <description>A peer-to-peer coordination runtime for the JVM, on Apache Pekko</description>
@@ -343,7 +343,7 @@
                 <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/lock/SessionClock.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/lock/SessionClock.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
