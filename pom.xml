@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.mesh</groupId>
   <artifactId>mesh-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Mesh Coordinator</name>
   <description>A peer-to-peer coordination runtime for the JVM, on Apache Pekko</description>
@@ -336,13 +336,14 @@
                 <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/lock/SessionClock.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/lock/SessionClock.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>

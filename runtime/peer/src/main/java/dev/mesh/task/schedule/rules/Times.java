@@ -14,7 +14,7 @@ public final class Times {
   /** Stands for a time that does not come. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  private static final String EVERY = "every ";
+  static final String EVERY = "every ";
   private static final Duration SHORTEST = Duration.ofSeconds(1);
   private static final Duration LONGEST = Duration.ofMillis(Long.MAX_VALUE);
 
@@ -84,6 +84,10 @@ public final class Times {
   /** Returns the first time after {@code millis}, or {@link #NEVER}. */
   public long after(long millis) {
     return after(Instant.ofEpochMilli(millis)).map(Instant::toEpochMilli).orElse(NEVER);
+  }
+
+  boolean includes(long millis) {
+    return millis != NEVER && after(millis - 1) == millis;
   }
 
   /**
