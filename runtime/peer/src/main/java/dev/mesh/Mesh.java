@@ -18,7 +18,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.pbft.PbftSettings;
-import dev.mesh.peer.DeferredTasks;
+import dev.mesh.peer.EarlyCalls;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.PeerStart;
@@ -93,12 +93,11 @@ public final class Mesh implements Extension, LockFactory {
     this.peer = PeerStart.run(system);
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
-    DeferredTasks deferred = new DeferredTasks(system, DeferredTasks.TIMEOUT, this::waitReason);
-    this.tasks = FACADE.wrap(deferred);
+    EarlyCalls early = new EarlyCalls(system, EarlyCalls.TIMEOUT, this::waitReason);
+    this.tasks = FACADE.wrap(early.tasks());
     this.gossip = FACADE.wrap(OldGossipLimits.around(peer.gossip(), system.settings().config()));
     this.operator = new OperatorCalls(system, peer);
-    this.serving =
-        lifecycle.ready().thenAcceptAsync(deferred::forwardTo, system.executionContext());
+    this.serving = lifecycle.ready().thenAcceptAsync(early::forwardTo, system.executionContext());
   }
 
   /**

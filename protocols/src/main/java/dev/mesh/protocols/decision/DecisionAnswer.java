@@ -59,6 +59,8 @@ public sealed interface DecisionAnswer {
       it.decision.writeTo(out.flag(true));
     } else if (this instanceof Refused it) {
       out.flag(false).constant(it.code).texts(it.values);
+    } else {
+      throw new IllegalStateException("no form for " + this);
     }
     return out.done();
   }

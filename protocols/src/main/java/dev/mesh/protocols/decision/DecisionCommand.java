@@ -41,6 +41,8 @@ public sealed interface DecisionCommand {
       out.u8(EXPIRE).text(it.id).i64(it.nowMillis);
     } else if (this instanceof Delivered it) {
       out.u8(DELIVERED).text(it.id).text(it.note);
+    } else {
+      throw new IllegalStateException("no form for " + this);
     }
     return out.done();
   }

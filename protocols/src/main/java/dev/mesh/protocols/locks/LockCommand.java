@@ -128,6 +128,8 @@ public sealed interface LockCommand {
       out.u8(RELEASE).text(it.session).text(it.lock).i64(it.token);
     } else if (this instanceof RaiseTokens it) {
       out.u8(RAISE_TOKENS).i64(it.floor);
+    } else {
+      throw new IllegalStateException("no form for " + this);
     }
     return out.done();
   }

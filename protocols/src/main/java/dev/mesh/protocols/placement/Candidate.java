@@ -43,7 +43,7 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
   }
 
   /** Names the bidders that could run a task, when none of them offers a slot. */
-  public static Optional<String> whyNoSlots(
+  private static Optional<String> whyNoSlots(
       Collection<? extends Bidder> bidders, Requirement requirement) {
     List<String> able =
         bidders.stream()
@@ -72,6 +72,20 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
         .max(Comparator.comparing(bidder -> match(bidder, requirement), byFit))
         .map(best -> whyNot(best, requirement))
         .orElseGet(() -> whyNoKind(bidders, requirement.kind()));
+  }
+
+  /** Returns the code that belongs to {@link #whyNone}. */
+  public static WaitCode codeOfNone(Collection<? extends Bidder> bidders, Requirement requirement) {
+    List<? extends Bidder> handlers =
+        bidders.stream().filter(it -> it.kinds().contains(requirement.kind())).toList();
+    if (handlers.isEmpty()) {
+      return WaitCode.NO_HANDLER;
+    } else if (handlers.stream().anyMatch(it -> isEligible(it, requirement))) {
+      return WaitCode.NO_SLOTS;
+    }
+    return handlers.stream().anyMatch(it -> match(it, requirement).isEligible())
+        ? WaitCode.OTHER
+        : WaitCode.NO_CAPABILITY;
   }
 
   /** Returns why even the bidder with the best capabilities cannot run a task. */

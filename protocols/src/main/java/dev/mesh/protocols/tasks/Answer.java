@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.activity.KindActivity;
@@ -215,26 +216,30 @@ public sealed interface Answer {
    * @param why the reason why a waiting task waits
    */
   record TaskView(
-      TaskRecord record, long startedAt, Optional<String> progress, Optional<String> why) {
+      TaskRecord record,
+      long startedAt,
+      Optional<String> progress,
+      Optional<String> why,
+      WaitCode waitCode) {
 
     /** Returns a view of a record, without the fields that only the leader knows. */
     public static TaskView of(TaskRecord record) {
-      return new TaskView(record, 0, Optional.empty(), Optional.empty());
+      return new TaskView(record, 0, Optional.empty(), Optional.empty(), WaitCode.OTHER);
     }
 
     /** Returns a short view for lists, see {@link TaskRecord#brief}. */
     public TaskView brief() {
-      return new TaskView(record.brief(), startedAt, progress, why);
+      return new TaskView(record.brief(), startedAt, progress, why, waitCode);
     }
 
     /** Returns the view without the payload, for a caller that has it or does not need it. */
     public TaskView withoutPayload() {
-      return new TaskView(record.withoutPayload(), startedAt, progress, why);
+      return new TaskView(record.withoutPayload(), startedAt, progress, why, waitCode);
     }
 
     /** Returns the view with only the beginning of each step's result. */
     public TaskView withPreviews() {
-      return new TaskView(record.withPreviews(), startedAt, progress, why);
+      return new TaskView(record.withPreviews(), startedAt, progress, why, waitCode);
     }
 
     /** Returns the approximate size of the binary form. */

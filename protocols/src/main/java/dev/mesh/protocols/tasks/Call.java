@@ -24,24 +24,29 @@ public sealed interface Call {
   /** Returns the caller's number for this call; the {@link Answer} has the same number. */
   long number();
 
-  /** Returns whether the ledger may delay its answer by the {@code waitMillis} of the call. */
-  default boolean waits() {
-    return (this instanceof Get get && get.waitMillis() > 0)
-        || (this instanceof GetGroup group && group.waitMillis() > 0)
-        || (this instanceof Claim claim && claim.waitMillis() > 0);
-  }
+  /** A call that changes nothing, so that a lost answer leaves no doubt. */
+  sealed interface Read extends Call {}
+
+  /** A call that may change the ledger. A late copy of it does no harm. */
+  sealed interface Change extends Call {}
 
   /**
-   * Returns whether a late copy of this call could undo a later call, or succeed after a refusal.
-   * Such a call needs a {@link Seal} if it was sent more than once.
+   * A change whose late copy could undo a later call, or succeed after a refusal. It needs a {@link
+   * Seal} if it was sent more than once.
    */
+  sealed interface SealedChange extends Change {}
+
+  /** Returns how long the ledger may delay its answer. */
+  default long waitMillis() {
+    return 0;
+  }
+
+  default boolean waits() {
+    return waitMillis() > 0;
+  }
+
   default boolean needsSeal() {
-    return this instanceof SetPaused
-        || this instanceof Retry
-        || this instanceof Cancel
-        || this instanceof CancelGroup
-        || this instanceof Assign
-        || this instanceof Signal;
+    return this instanceof SealedChange;
   }
 
   /** Returns whether a task in the answer has its payload. */
@@ -67,7 +72,7 @@ public sealed interface Call {
    *
    * @param untilEnd whether the ledger answers a second time, when the task has ended
    */
-  record Submit(long number, String id, TaskContent content, boolean untilEnd) implements Call {
+  record Submit(long number, String id, TaskContent content, boolean untilEnd) implements Change {
     /** Returns the refusal of this task because its id is in use. */
     public Answer conflict() {
       String message = "another task already has the id '" + id + "'; choose another id";
@@ -81,7 +86,7 @@ public sealed interface Call {
    *
    * @param withPayload whether the answer has the task's payload. No other answer has it
    */
-  record Get(long number, String id, long waitMillis, boolean withPayload) implements Call {
+  record Get(long number, String id, long waitMillis, boolean withPayload) implements Read {
     /** A wait without a limit: about 300 years. */
     public static final long UNTIL_END = Long.MAX_VALUE / 1_000_000;
 
@@ -91,10 +96,10 @@ public sealed interface Call {
     }
   }
 
-  record Cancel(long number, String id) implements Call {}
+  record Cancel(long number, String id) implements SealedChange {}
 
   /** Runs a failed task again. */
-  record Retry(long number, String id) implements Call {}
+  record Retry(long number, String id) implements SealedChange {}
 
   /**
    * Sends a signal to a task, whose handler can wait for it. Sending the same value again has no
@@ -103,10 +108,10 @@ public sealed interface Call {
    * @param signalId queues the signal behind the others of its name; empty for the first signal
    */
   record Signal(long number, String id, String name, Optional<String> signalId, Bytes value)
-      implements Call {}
+      implements SealedChange {}
 
   /** Asks for the history of a task from a position on, for the run with this fencing token. */
-  record ReadSteps(long number, String id, long token, int from) implements Call {}
+  record ReadSteps(long number, String id, long token, int from) implements Read {}
 
   /**
    * Asks for waiting tasks, for a program outside the mesh. The ledger answers when there is a
@@ -124,7 +129,7 @@ public sealed interface Call {
       long waitMillis,
       boolean ownsSession,
       boolean repeated)
-      implements Call {}
+      implements Change {}
 
   /**
    * Ends a {@link Claim} whose program has gone. The ledger answers both calls without tasks.
@@ -132,7 +137,7 @@ public sealed interface Call {
    * @param worker the worker of the claim
    * @param tasks the tasks that the claim got, and the program never saw; they wait again
    */
-  record Withdraw(long number, WorkerId worker, List<String> tasks) implements Call {}
+  record Withdraw(long number, WorkerId worker, List<String> tasks) implements Change {}
 
   /**
    * Selects tasks for a claim.
@@ -164,60 +169,61 @@ public sealed interface Call {
       Optional<Set<String>> capabilities,
       Optional<String> session,
       int limit)
-      implements Call {}
+      implements Read {}
 
   /** Assigns a waiting task to a specific peer. */
-  record Assign(long number, String id, PeerId peer) implements Call {}
+  record Assign(long number, String id, PeerId peer) implements SealedChange {}
 
   /** Asks whether a program still holds a claimed task. The call can also carry a progress note. */
-  record Progress(long number, String id, long token, Optional<String> progress) implements Call {}
+  record Progress(long number, String id, long token, Optional<String> progress)
+      implements Change {}
 
   /** Reports the result of a claimed task, or of its latest steps. */
-  record Finish(long number, Result result) implements Call {}
+  record Finish(long number, Result result) implements Change {}
 
   /**
    * Pauses or resumes a kind of task. Waiting tasks of a paused kind get no worker.
    *
    * @param paused whether the kind is paused from now on
    */
-  record SetPaused(long number, String kind, boolean paused) implements Call {}
+  record SetPaused(long number, String kind, boolean paused) implements SealedChange {}
 
   /** Makes this leader and all later ones drop the copies of the caller's call with this number. */
-  record Seal(long number) implements Call {}
+  record Seal(long number) implements Change {}
 
   /** Asks for the paused kinds. */
-  record GetPaused(long number) implements Call {}
+  record GetPaused(long number) implements Read {}
 
   /**
    * Asks how many tasks of a task group are open, and how the others have ended. The ledger answers
    * when all of them have ended, or after {@code waitMillis}.
    */
-  record GetGroup(long number, String group, long waitMillis) implements Call {}
+  record GetGroup(long number, String group, long waitMillis) implements Read {}
 
   /**
    * Lists the task groups whose names begin with {@code prefix}, in alphabetical order.
    *
    * @param after the list begins after this name; empty to begin with the first
    */
-  record ListGroups(long number, String prefix, String after, int limit) implements Call {}
+  record ListGroups(long number, String prefix, String after, int limit) implements Read {}
 
   /** Lists the tasks that programs outside the mesh hold under these sessions. */
-  record ListHeld(long number, Set<String> sessions, int limit) implements Call {}
+  record ListHeld(long number, Set<String> sessions, int limit) implements Read {}
 
   /** Cancels the open tasks of a task group. The ledger answers when all of them have ended. */
-  record CancelGroup(long number, String group) implements Call {}
+  record CancelGroup(long number, String group) implements SealedChange {}
 
   /** Lists tasks. */
-  record ListTasks(long number, Filter filter) implements Call {}
+  record ListTasks(long number, Filter filter) implements Read {}
 
   /** Asks for the counts of the kinds whose names are greater than {@code after}. */
-  record GetCounts(long number, String after) implements Call {}
+  record GetCounts(long number, String after) implements Read {}
 
   /** Asks for the last hour and the workers of some kinds. */
-  record GetActivity(long number, List<String> kinds) implements Call {}
+  record GetActivity(long number, List<String> kinds) implements Read {}
 
   /** Brings letters from another ledger. */
-  record Deliver(long number, Letter.Batch letters) implements Call {}
+  record Deliver(long number, Letter.Batch letters) implements Change {}
 
   /**
    * Selects the tasks to list.

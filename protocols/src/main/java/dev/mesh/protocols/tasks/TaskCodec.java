@@ -3,7 +3,9 @@ package dev.mesh.protocols.tasks;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.placement.Performance;
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.Call.Wanted;
@@ -28,231 +30,241 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /** Converts the messages between callers, the ledger and workers to and from their binary form. */
 public final class TaskCodec {
-  private static final int SUBMIT = 1;
-  private static final int GET = 2;
-  private static final int CANCEL = 3;
-  private static final int RETRY = 4;
-  private static final int LIST = 5;
-  private static final int PAUSE = 6;
-  private static final int GET_PAUSED = 7;
-  private static final int GET_GROUP = 8;
-  private static final int CANCEL_GROUP = 9;
-  private static final int SIGNAL = 10;
-  private static final int CLAIM = 11;
-  private static final int PROGRESS = 12;
-  private static final int FINISH = 13;
-  private static final int ASSIGN = 14;
-  private static final int LIST_READY = 15;
-  private static final int WITHDRAW = 16;
-  private static final int GET_COUNTS = 17;
-  private static final int DELIVER = 18;
-  private static final int READ_STEPS = 19;
-  private static final int SEAL = 20;
-  private static final int LIST_GROUPS = 30;
-  private static final int LIST_HELD = 29;
-  private static final int GET_ACTIVITY = 31;
-
-  private static final int TAKEN = 1;
-  private static final int FOUND = 2;
-  private static final int LISTED = 3;
-  private static final int REFUSED = 4;
-  private static final int PAUSED = 5;
-  private static final int FOUND_GROUP = 6;
-  private static final int CLAIMED = 7;
-  private static final int READY = 8;
-  private static final int COUNTED = 9;
-  private static final int DELIVERED = 10;
-  private static final int HISTORY = 11;
-  private static final int SEALED = 12;
-  private static final int GROUPS = 30;
-  private static final int ACTIVITY = 31;
+  private static final Forms<Call> CALLS = calls();
+  private static final Forms<Answer> ANSWERS = answers(TaskCodec::write);
+  private static final Forms<Answer> LEVEL_1_ANSWERS = answers(TaskCodec::writeWithoutCode);
 
   private TaskCodec() {}
 
   // ---- calls
 
   public static void write(Call call, BinaryWriter out) {
-    if (call instanceof Call.Submit it) {
-      out.u8(SUBMIT).i64(it.number()).text(it.id());
-      it.content().writeTo(out);
-      out.flag(it.untilEnd());
-    } else if (call instanceof Call.Get it) {
-      out.u8(GET).i64(it.number()).text(it.id()).i64(it.waitMillis()).flag(it.withPayload());
-    } else if (call instanceof Call.Cancel it) {
-      out.u8(CANCEL).i64(it.number()).text(it.id());
-    } else if (call instanceof Call.Retry it) {
-      out.u8(RETRY).i64(it.number()).text(it.id());
-    } else if (call instanceof Call.ListTasks it) {
-      QueryCodec.write(it.filter(), out.u8(LIST).i64(it.number()));
-    } else if (call instanceof Call.GetCounts it) {
-      out.u8(GET_COUNTS).i64(it.number()).text(it.after());
-    } else if (call instanceof Call.GetActivity it) {
-      out.u8(GET_ACTIVITY).i64(it.number()).texts(it.kinds());
-    } else if (call instanceof Call.Deliver it) {
-      it.letters().writeTo(out.u8(DELIVER).i64(it.number()));
-    } else if (call instanceof Call.ListReady it) {
-      QueryCodec.write(it, out.u8(LIST_READY).i64(it.number()));
-    } else if (call instanceof Call.SetPaused it) {
-      out.u8(PAUSE).i64(it.number()).text(it.kind()).flag(it.paused());
-    } else if (call instanceof Call.GetPaused it) {
-      out.u8(GET_PAUSED).i64(it.number());
-    } else if (call instanceof Call.GetGroup it) {
-      out.u8(GET_GROUP).i64(it.number()).text(it.group()).i64(it.waitMillis());
-    } else if (call instanceof Call.ListGroups it) {
-      out.u8(LIST_GROUPS).i64(it.number()).text(it.prefix()).text(it.after()).i32(it.limit());
-    } else if (call instanceof Call.ListHeld it) {
-      out.u8(LIST_HELD).i64(it.number()).texts(it.sessions()).i32(it.limit());
-    } else if (call instanceof Call.CancelGroup it) {
-      out.u8(CANCEL_GROUP).i64(it.number()).text(it.group());
-    } else if (call instanceof Call.Signal it) {
-      out.u8(SIGNAL).i64(it.number()).text(it.id()).text(it.name());
-      out.optionalText(it.signalId()).bytes(it.value());
-    } else if (call instanceof Call.ReadSteps it) {
-      out.u8(READ_STEPS).i64(it.number()).text(it.id()).i64(it.token()).i32(it.from());
-    } else if (call instanceof Call.Claim it) {
-      it.worker().writeTo(out.u8(CLAIM).i64(it.number()));
-      write(it.wanted(), out);
-      out.i64(it.waitMillis()).flag(it.ownsSession()).flag(it.repeated());
-    } else if (call instanceof Call.Withdraw it) {
-      it.worker().writeTo(out.u8(WITHDRAW).i64(it.number()));
-      out.texts(it.tasks());
-    } else if (call instanceof Call.Assign it) {
-      out.u8(ASSIGN).i64(it.number()).text(it.id()).text(it.peer().value());
-    } else if (call instanceof Call.Progress it) {
-      out.u8(PROGRESS).i64(it.number()).text(it.id()).i64(it.token()).optionalText(it.progress());
-    } else if (call instanceof Call.Finish it) {
-      write(it.result(), out.u8(FINISH).i64(it.number()));
-    } else if (call instanceof Call.Seal it) {
-      out.u8(SEAL).i64(it.number());
-    }
+    CALLS.write(call, out);
   }
 
   public static Call readCall(BinaryReader in) {
-    int code = in.u8();
-    long number = in.i64();
-    return switch (code) {
-      case SUBMIT -> {
-        String id = in.text();
-        yield new Call.Submit(number, id, TaskContent.readFrom(in), in.flag());
-      }
-      case GET -> new Call.Get(number, in.text(), in.i64(), in.flag());
-      case CANCEL -> new Call.Cancel(number, in.text());
-      case RETRY -> new Call.Retry(number, in.text());
-      case LIST -> new Call.ListTasks(number, QueryCodec.readFilter(in));
-      case LIST_READY -> QueryCodec.readListReady(number, in);
-      case GET_COUNTS -> new Call.GetCounts(number, in.text());
-      case GET_ACTIVITY -> new Call.GetActivity(number, in.texts());
-      case DELIVER -> new Call.Deliver(number, Letter.Batch.readFrom(in));
-      case PAUSE -> new Call.SetPaused(number, in.text(), in.flag());
-      case SEAL -> new Call.Seal(number);
-      case GET_PAUSED -> new Call.GetPaused(number);
-      case GET_GROUP -> new Call.GetGroup(number, in.text(), in.i64());
-      case LIST_GROUPS -> new Call.ListGroups(number, in.text(), in.text(), in.i32());
-      case LIST_HELD -> new Call.ListHeld(number, Set.copyOf(in.texts()), in.i32());
-      case SIGNAL -> new Call.Signal(number, in.text(), in.text(), in.optionalText(), in.bytes());
-      case READ_STEPS -> new Call.ReadSteps(number, in.text(), in.i64(), in.i32());
-      case CLAIM ->
-          new Call.Claim(
-              number, WorkerId.readFrom(in), readWanted(in), in.i64(), in.flag(), in.flag());
-      case WITHDRAW -> new Call.Withdraw(number, WorkerId.readFrom(in), List.copyOf(in.texts()));
-      case ASSIGN -> new Call.Assign(number, in.text(), new PeerId(in.text()));
-      case PROGRESS -> new Call.Progress(number, in.text(), in.i64(), in.optionalText());
-      case FINISH -> new Call.Finish(number, readResult(in));
-      case CANCEL_GROUP -> new Call.CancelGroup(number, in.text());
-      default -> throw unknown("call", code);
-    };
+    return CALLS.read(in);
   }
 
-  private static void write(Wanted wanted, BinaryWriter out) {
-    out.texts(wanted.kinds());
-    out.texts(wanted.capabilities());
-    out.optionalText(wanted.task());
-    out.i32(wanted.max());
+  private static Forms<Call> calls() {
+    Forms<Call> forms = new Forms<>("call", Call::number);
+    forms.add(
+        1,
+        Call.Submit.class,
+        (it, out) -> {
+          it.content().writeTo(out.text(it.id()));
+          out.flag(it.untilEnd());
+        },
+        (n, in) -> new Call.Submit(n, in.text(), TaskContent.readFrom(in), in.flag()));
+    forms.add(
+        2,
+        Call.Get.class,
+        (it, out) -> out.text(it.id()).i64(it.waitMillis()).flag(it.withPayload()),
+        (n, in) -> new Call.Get(n, in.text(), in.i64(), in.flag()));
+    forms.add(
+        3,
+        Call.Cancel.class,
+        (it, out) -> out.text(it.id()),
+        (n, in) -> new Call.Cancel(n, in.text()));
+    forms.add(
+        4,
+        Call.Retry.class,
+        (it, out) -> out.text(it.id()),
+        (n, in) -> new Call.Retry(n, in.text()));
+    forms.add(
+        5,
+        Call.ListTasks.class,
+        (it, out) -> QueryCodec.write(it.filter(), out),
+        (n, in) -> new Call.ListTasks(n, QueryCodec.readFilter(in)));
+    forms.add(
+        6,
+        Call.SetPaused.class,
+        (it, out) -> out.text(it.kind()).flag(it.paused()),
+        (n, in) -> new Call.SetPaused(n, in.text(), in.flag()));
+    forms.add(7, Call.GetPaused.class, (it, out) -> {}, (n, in) -> new Call.GetPaused(n));
+    forms.add(
+        8,
+        Call.GetGroup.class,
+        (it, out) -> out.text(it.group()).i64(it.waitMillis()),
+        (n, in) -> new Call.GetGroup(n, in.text(), in.i64()));
+    forms.add(
+        9,
+        Call.CancelGroup.class,
+        (it, out) -> out.text(it.group()),
+        (n, in) -> new Call.CancelGroup(n, in.text()));
+    forms.add(
+        10,
+        Call.Signal.class,
+        (it, out) ->
+            out.text(it.id()).text(it.name()).optionalText(it.signalId()).bytes(it.value()),
+        (n, in) -> new Call.Signal(n, in.text(), in.text(), in.optionalText(), in.bytes()));
+    forms.add(11, Call.Claim.class, TaskCodec::writeClaim, TaskCodec::readClaim);
+    forms.add(
+        12,
+        Call.Progress.class,
+        (it, out) -> out.text(it.id()).i64(it.token()).optionalText(it.progress()),
+        (n, in) -> new Call.Progress(n, in.text(), in.i64(), in.optionalText()));
+    forms.add(
+        13,
+        Call.Finish.class,
+        (it, out) -> write(it.result(), out),
+        (n, in) -> new Call.Finish(n, readResult(in)));
+    forms.add(
+        14,
+        Call.Assign.class,
+        (it, out) -> out.text(it.id()).text(it.peer().value()),
+        (n, in) -> new Call.Assign(n, in.text(), new PeerId(in.text())));
+    forms.add(15, Call.ListReady.class, QueryCodec::write, QueryCodec::readListReady);
+    forms.add(
+        16,
+        Call.Withdraw.class,
+        (it, out) -> {
+          it.worker().writeTo(out);
+          out.texts(it.tasks());
+        },
+        (n, in) -> new Call.Withdraw(n, WorkerId.readFrom(in), List.copyOf(in.texts())));
+    forms.add(
+        17,
+        Call.GetCounts.class,
+        (it, out) -> out.text(it.after()),
+        (n, in) -> new Call.GetCounts(n, in.text()));
+    forms.add(
+        18,
+        Call.Deliver.class,
+        (it, out) -> it.letters().writeTo(out),
+        (n, in) -> new Call.Deliver(n, Letter.Batch.readFrom(in)));
+    forms.add(
+        19,
+        Call.ReadSteps.class,
+        (it, out) -> out.text(it.id()).i64(it.token()).i32(it.from()),
+        (n, in) -> new Call.ReadSteps(n, in.text(), in.i64(), in.i32()));
+    forms.add(20, Call.Seal.class, (it, out) -> {}, (n, in) -> new Call.Seal(n));
+    forms.add(
+        29,
+        Call.ListHeld.class,
+        (it, out) -> out.texts(it.sessions()).i32(it.limit()),
+        (n, in) -> new Call.ListHeld(n, Set.copyOf(in.texts()), in.i32()));
+    forms.add(
+        30,
+        Call.ListGroups.class,
+        (it, out) -> out.text(it.prefix()).text(it.after()).i32(it.limit()),
+        (n, in) -> new Call.ListGroups(n, in.text(), in.text(), in.i32()));
+    forms.add(
+        31,
+        Call.GetActivity.class,
+        (it, out) -> out.texts(it.kinds()),
+        (n, in) -> new Call.GetActivity(n, in.texts()));
+    return forms;
   }
 
-  private static Wanted readWanted(BinaryReader in) {
-    Set<String> kinds = Set.copyOf(in.texts());
-    Set<String> capabilities = Set.copyOf(in.texts());
-    return new Wanted(kinds, capabilities, in.optionalText(), in.i32());
+  private static void writeClaim(Call.Claim it, BinaryWriter out) {
+    Wanted wanted = it.wanted();
+    it.worker().writeTo(out);
+    out.texts(wanted.kinds()).texts(wanted.capabilities()).optionalText(wanted.task());
+    out.i32(wanted.max()).i64(it.waitMillis()).flag(it.ownsSession()).flag(it.repeated());
+  }
+
+  private static Call.Claim readClaim(long number, BinaryReader in) {
+    WorkerId worker = WorkerId.readFrom(in);
+    Wanted wanted =
+        new Wanted(Set.copyOf(in.texts()), Set.copyOf(in.texts()), in.optionalText(), in.i32());
+    return new Call.Claim(number, worker, wanted, in.i64(), in.flag(), in.flag());
   }
 
   // ---- answers
 
-  public static void write(Answer answer, BinaryWriter out) {
-    if (answer instanceof Answer.Taken it) {
-      out.u8(TAKEN).i64(it.call());
-    } else if (answer instanceof Answer.Found it) {
-      out.u8(FOUND).i64(it.call()).flag(it.existing());
-      write(it.task().withPreviews(), out);
-      out.texts(it.awaitedBy());
-    } else if (answer instanceof Answer.Listed it) {
-      out.u8(LISTED).i64(it.call()).list(it.tasks(), TaskCodec::write);
-      out.optional(it.cutAfter(), ListKey::writeTo);
-    } else if (answer instanceof Answer.Ready it) {
-      out.u8(READY)
-          .i64(it.call())
-          .list(it.ready(), TaskCodec::write)
-          .list(it.held(), TaskCodec::write);
-    } else if (answer instanceof Answer.Counted it) {
-      QueryCodec.write(it, out.u8(COUNTED).i64(it.call()));
-    } else if (answer instanceof Answer.Activity it) {
-      out.u8(ACTIVITY).i64(it.call()).list(it.kinds(), KindActivity::writeTo);
-    } else if (answer instanceof Answer.Delivered it) {
-      out.u8(DELIVERED).i64(it.call()).i64(it.lastLetter());
-    } else if (answer instanceof Answer.History it) {
-      out.u8(HISTORY).i64(it.call()).list(it.steps(), Steps.Step::writeTo).flag(it.isCut());
-    } else if (answer instanceof Answer.Paused it) {
-      out.u8(PAUSED).i64(it.call()).texts(it.kinds());
-    } else if (answer instanceof Answer.Claimed it) {
-      out.u8(CLAIMED).i64(it.call()).list(it.tasks(), TaskCodec::write);
-    } else if (answer instanceof Answer.FoundGroup it) {
-      it.group().writeTo(out.u8(FOUND_GROUP).i64(it.call()));
-    } else if (answer instanceof Answer.Groups it) {
-      out.u8(GROUPS).i64(it.call());
-      out.list(it.groups().entrySet(), (one, to) -> one.getValue().writeTo(to.text(one.getKey())));
-    } else if (answer instanceof Answer.Refused it) {
-      out.u8(REFUSED).i64(it.call()).constant(it.reason()).text(it.message());
-    } else if (answer instanceof Answer.Sealed it) {
-      out.u8(SEALED).i64(it.call());
-    }
+  /** Writes an answer in the form of a feature level. */
+  public static void write(Answer answer, int level, BinaryWriter out) {
+    (level < Build.LEVEL_2 ? LEVEL_1_ANSWERS : ANSWERS).write(answer, out);
   }
 
   public static Answer readAnswer(BinaryReader in) {
-    int code = in.u8();
-    long call = in.i64();
-    return switch (code) {
-      case TAKEN -> new Answer.Taken(call);
-      case FOUND -> {
-        boolean existing = in.flag();
-        yield new Answer.Found(call, readView(in), existing, in.texts());
-      }
-      case LISTED ->
-          new Answer.Listed(call, in.list(TaskCodec::readView), in.optional(ListKey::readFrom));
-      case REFUSED -> new Answer.Refused(call, in.constant(Reason.values()), in.text());
-      case CLAIMED -> new Answer.Claimed(call, in.list(TaskCodec::readAward));
-      case FOUND_GROUP -> new Answer.FoundGroup(call, TaskGroup.readFrom(in));
-      case GROUPS -> new Answer.Groups(call, readGroups(in));
-      case READY ->
-          new Answer.Ready(call, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview));
-      case COUNTED -> QueryCodec.readCounted(call, in);
-      case ACTIVITY -> new Answer.Activity(call, in.list(KindActivity::readFrom));
-      case DELIVERED -> new Answer.Delivered(call, in.i64());
-      case SEALED -> new Answer.Sealed(call);
-      case PAUSED -> new Answer.Paused(call, in.texts());
-      case HISTORY -> new Answer.History(call, in.list(Steps.Step::readFrom), in.flag());
-      default -> throw unknown("answer", code);
-    };
+    return ANSWERS.read(in);
   }
 
-  private static Map<String, TaskGroup> readGroups(BinaryReader in) {
+  private static Forms<Answer> answers(BiConsumer<TaskView, BinaryWriter> view) {
+    Forms<Answer> forms = new Forms<>("answer", Answer::call);
+    forms.add(1, Answer.Taken.class, (it, out) -> {}, (n, in) -> new Answer.Taken(n));
+    forms.add(
+        2,
+        Answer.Found.class,
+        (it, out) -> {
+          view.accept(it.task().withPreviews(), out.flag(it.existing()));
+          out.texts(it.awaitedBy());
+        },
+        TaskCodec::readFound);
+    forms.add(
+        3,
+        Answer.Listed.class,
+        (it, out) -> out.list(it.tasks(), view).optional(it.cutAfter(), ListKey::writeTo),
+        (n, in) ->
+            new Answer.Listed(n, in.list(TaskCodec::readView), in.optional(ListKey::readFrom)));
+    forms.add(
+        4,
+        Answer.Refused.class,
+        (it, out) -> out.constant(it.reason()).text(it.message()),
+        (n, in) -> new Answer.Refused(n, in.constant(Reason.values()), in.text()));
+    forms.add(
+        5,
+        Answer.Paused.class,
+        (it, out) -> out.texts(it.kinds()),
+        (n, in) -> new Answer.Paused(n, in.texts()));
+    forms.add(
+        6,
+        Answer.FoundGroup.class,
+        (it, out) -> it.group().writeTo(out),
+        (n, in) -> new Answer.FoundGroup(n, TaskGroup.readFrom(in)));
+    forms.add(
+        7,
+        Answer.Claimed.class,
+        (it, out) -> out.list(it.tasks(), TaskCodec::write),
+        (n, in) -> new Answer.Claimed(n, in.list(TaskCodec::readAward)));
+    forms.add(
+        8,
+        Answer.Ready.class,
+        (it, out) -> out.list(it.ready(), TaskCodec::write).list(it.held(), TaskCodec::write),
+        (n, in) ->
+            new Answer.Ready(n, in.list(TaskCodec::readPreview), in.list(TaskCodec::readPreview)));
+    forms.add(9, Answer.Counted.class, QueryCodec::write, QueryCodec::readCounted);
+    forms.add(
+        10,
+        Answer.Delivered.class,
+        (it, out) -> out.i64(it.lastLetter()),
+        (n, in) -> new Answer.Delivered(n, in.i64()));
+    forms.add(
+        11,
+        Answer.History.class,
+        (it, out) -> out.list(it.steps(), Steps.Step::writeTo).flag(it.isCut()),
+        (n, in) -> new Answer.History(n, in.list(Steps.Step::readFrom), in.flag()));
+    forms.add(12, Answer.Sealed.class, (it, out) -> {}, (n, in) -> new Answer.Sealed(n));
+    forms.add(30, Answer.Groups.class, TaskCodec::writeGroups, TaskCodec::readGroups);
+    forms.add(
+        31,
+        Answer.Activity.class,
+        (it, out) -> out.list(it.kinds(), KindActivity::writeTo),
+        (n, in) -> new Answer.Activity(n, in.list(KindActivity::readFrom)));
+    return forms;
+  }
+
+  private static Answer.Found readFound(long call, BinaryReader in) {
+    boolean existing = in.flag();
+    return new Answer.Found(call, readView(in), existing, in.texts());
+  }
+
+  private static void writeGroups(Answer.Groups it, BinaryWriter out) {
+    out.list(it.groups().entrySet(), (one, to) -> one.getValue().writeTo(to.text(one.getKey())));
+  }
+
+  private static Answer.Groups readGroups(long call, BinaryReader in) {
     Map<String, TaskGroup> groups = new HashMap<>();
     for (int left = in.i32(); left > 0; left--) {
       groups.put(in.text(), TaskGroup.readFrom(in));
     }
-    return groups;
+    return new Answer.Groups(call, groups);
   }
 
   private static void write(Answer.Preview task, BinaryWriter out) {
@@ -263,9 +275,15 @@ public final class TaskCodec {
     return new Answer.Preview(in.text(), in.text(), in.i32(), in.bytes());
   }
 
+  /** The tag before the reason is 0 for no reason, 1 for a text, and 2 for a code and a text. */
   private static void write(TaskView view, BinaryWriter out) {
-    out.bytes(view.record()::writeTo).i64(view.startedAt());
-    out.optionalText(view.progress());
+    out.bytes(view.record()::writeTo).i64(view.startedAt()).optionalText(view.progress());
+    view.why()
+        .ifPresentOrElse(why -> out.u8(2).constant(view.waitCode()).text(why), () -> out.u8(0));
+  }
+
+  private static void writeWithoutCode(TaskView view, BinaryWriter out) {
+    out.bytes(view.record()::writeTo).i64(view.startedAt()).optionalText(view.progress());
     out.optionalText(view.why());
   }
 
@@ -273,7 +291,11 @@ public final class TaskCodec {
     TaskRecord record = TaskRecord.fromBytes(in.bytes());
     long startedAt = in.i64();
     Optional<String> progress = in.optionalText();
-    return new TaskView(record, startedAt, progress, in.optionalText());
+    int tag = in.u8();
+    WaitCode code = tag == 2 ? in.constant(WaitCode.values()) : WaitCode.OTHER;
+    Optional<String> why = tag == 0 ? Optional.empty() : Optional.of(in.text());
+    return new TaskView(
+        record, startedAt, progress, why, tag == 1 ? WaitCode.ofReleasedText(why.get()) : code);
   }
 
   // ---- workers
@@ -415,10 +437,5 @@ public final class TaskCodec {
 
   private static AwardId readAwardId(BinaryReader in) {
     return new AwardId(in.text(), in.i64());
-  }
-
-  private static IllegalStateException unknown(String what, int code) {
-    return new IllegalStateException(
-        "a task message has the unknown " + what + " " + code + "; update this peer");
   }
 }

@@ -36,7 +36,7 @@ class TaskCodecTest {
   void keepsASealAndItsAnswer() {
     assertEquals(new Call.Seal(7), TaskCodec.readCall(new BinaryReader(write(new Call.Seal(7)))));
     BinaryWriter out = new BinaryWriter(64);
-    TaskCodec.write(new Answer.Sealed(7), out);
+    TaskCodec.write(new Answer.Sealed(7), 2, out);
     assertEquals(new Answer.Sealed(7), TaskCodec.readAnswer(new BinaryReader(out.done())));
   }
 

@@ -75,7 +75,7 @@ final class Cases {
               NO_PEER),
           new HeldBy(
               "calls before the peer is ready",
-              "DeferredTasksTest#boundsTheWaitingCallsAndEndsThemWithTheActorSystem",
+              "EarlyCallsTest#boundsTheWaitingCallsAndEndsThemWithTheActorSystem",
               NO_PEER),
           heavy("`when` of a schedule", StorageTrials::scheduleTimes),
           heavy("schedules", StorageTrials::schedules),

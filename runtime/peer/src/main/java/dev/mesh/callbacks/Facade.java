@@ -82,6 +82,23 @@ public final class Facade {
     }
   }
 
+  /** Calls a method of a service, and throws what the method throws. */
+  public static Object invoke(Object service, Method method, Object[] arguments) {
+    try {
+      return method.invoke(service, arguments);
+    } catch (InvocationTargetException e) {
+      throw Facade.<RuntimeException>rethrown(e.getCause());
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(method + " is not public", e);
+    }
+  }
+
+  /** Throws a checked exception, too: the interface that the caller sees declares it. */
+  @SuppressWarnings("unchecked")
+  private static <E extends Throwable> E rethrown(Throwable failure) throws E {
+    throw (E) failure;
+  }
+
   private final class Wrapper implements InvocationHandler {
     private final Object service;
 
@@ -90,26 +107,18 @@ public final class Facade {
     }
 
     @Override
-    public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+    public Object invoke(Object proxy, Method method, Object[] arguments) {
       if (method.getDeclaringClass() == Object.class && method.getName().equals("equals")) {
         return service.equals(unwrap(arguments[0]));
       } else if (method.getReturnType() != CompletionStage.class) {
-        return wrap(forward(method, arguments));
+        return wrap(Facade.invoke(service, method, arguments));
       } else if (isDirect.test(service)) {
-        return forward(method, arguments);
+        return Facade.invoke(service, method, arguments);
       }
       // A lease can always be released.
       return callbacks.hasRoom() || service instanceof AutoCloseable
-          ? relay((CompletionStage<?>) forward(method, arguments))
+          ? relay((CompletionStage<?>) Facade.invoke(service, method, arguments))
           : relay(callbacks.refusal());
-    }
-
-    private Object forward(Method method, Object[] arguments) throws Throwable {
-      try {
-        return method.invoke(service, arguments);
-      } catch (InvocationTargetException e) {
-        throw e.getCause();
-      }
     }
   }
 }

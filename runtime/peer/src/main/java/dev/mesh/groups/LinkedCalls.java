@@ -123,6 +123,8 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
       replicas.pass(new GroupCall.Read(frame.group(), it.ids(), replyTo(received)));
     } else if (frame.content() instanceof CallFrame.Replied it) {
       routes.routerOf(frame).ifPresent(router -> router.tell(it.reply()));
+    } else {
+      throw new IllegalStateException("no rule for " + frame.content());
     }
     return this;
   }

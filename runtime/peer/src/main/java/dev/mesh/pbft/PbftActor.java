@@ -264,6 +264,8 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
         group.accuse(it.proof());
       } else if (effect instanceof PbftEffect.Diverged it) {
         onDiverged(it.sequence());
+      } else {
+        throw new IllegalStateException("no rule for " + effect);
       }
     }
   }

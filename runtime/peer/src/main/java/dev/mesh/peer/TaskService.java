@@ -93,7 +93,7 @@ final class TaskService {
   private final TaskActors actors;
 
   /** Empty until {@link #startActors}. */
-  private Optional<LedgerClient> ledgers = Optional.empty();
+  private volatile Optional<LedgerClient> ledgers = Optional.empty();
 
   /** Empty until {@link #startActors}. */
   private volatile Optional<LedgerFinder> finder = Optional.empty();
@@ -133,7 +133,7 @@ final class TaskService {
                 new Deadlock(
                     peer.id(),
                     id -> peer.state().registry().contains(id),
-                    id -> started.orElseThrow().get(id))),
+                    id -> ledgers.orElseThrow().find(id))),
             tasks.maxPayload(),
             tasks.executionLog().map(ExecutionLog::new),
             AttemptCounts.get(system),

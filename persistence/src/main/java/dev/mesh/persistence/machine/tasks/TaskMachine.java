@@ -11,6 +11,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.TaskView;
@@ -229,7 +230,8 @@ public final class TaskMachine implements StateMachine {
         .thenApply(
             answer -> {
               BinaryWriter out = new BinaryWriter(1024);
-              TaskCodec.write(answer, out);
+              TaskCodec.write(
+                  answer, Build.BASE_LEVEL, out); // a replica knows no reasons for waits
               return out.done();
             });
   }

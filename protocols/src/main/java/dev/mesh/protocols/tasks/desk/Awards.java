@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -76,7 +77,8 @@ final class Awards {
         task,
         lastReport.map(LastReport::startedAt).orElse(claimedAt),
         lastReport.flatMap(LastReport::progress),
-        Optional.empty());
+        Optional.empty(),
+        WaitCode.OTHER);
   }
 
   private Optional<LastReport> lastReport(TaskRecord task) {

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** Collects the answers to calls until the host takes them. */
 final class Replies {
@@ -60,10 +59,7 @@ final class Replies {
 
   /** Returns the view of an open task. */
   TaskView view(TaskRow task) {
-    if (task.record().isHeld()) {
-      return awards.view(task.record());
-    }
-    return new TaskView(task.record(), 0, Optional.empty(), Optional.of(queue.why(task)));
+    return task.record().isHeld() ? awards.view(task.record()) : queue.view(task);
   }
 
   void answer(PeerId caller, Answer answer) {

@@ -3,6 +3,8 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
@@ -133,7 +135,7 @@ final class TaskQueue {
     } else if (task.isBlocked(desk.now())
         || state.isPaused(task.kind())
         || !state.hasPermitFor(task, desk.now())) {
-      return Optional.of(why(task));
+      return view(task).why();
     }
     pinned.add(id);
     award(task.turn().orElseThrow().position(), worker.get(), then);
@@ -212,10 +214,17 @@ final class TaskQueue {
     return waiting.due(isWanted, limit);
   }
 
-  /** Returns the reason why a task waits, as a text for users. */
-  String why(TaskRow task) {
-    return Obstacles.of(task, state, desk.stamp())
-        .map(it -> it + waiting.whyNoSlots(task.requirement()).map("; "::concat).orElse(""))
-        .orElseGet(() -> waiting.why(task.id(), task.requirement()));
+  /** Returns the view of a task without a worker, with the reason why it waits. */
+  TaskView view(TaskRow task) {
+    Optional<String> obstacle = Obstacles.of(task, state, desk.stamp());
+    WaitCode code = waiting.code(task.requirement());
+    String why;
+    if (obstacle.isEmpty() || code == WaitCode.NO_SLOTS) {
+      why = obstacle.map(it -> it + "; ").orElse("") + waiting.why(task.id(), task.requirement());
+    } else {
+      why = obstacle.get();
+      code = WaitCode.OTHER;
+    }
+    return new TaskView(task.record(), 0, Optional.empty(), Optional.of(why), code);
   }
 }

@@ -8,6 +8,7 @@ import dev.mesh.protocols.placement.CapabilityPlacement;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.PlacementRule;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
@@ -141,11 +142,11 @@ final class WaitingTasks {
     };
   }
 
-  /** Returns the reason why peers that can run a task offer no slots, if none of them does. */
-  Optional<String> whyNoSlots(Bytes requirement) {
+  /** Returns the code that belongs to {@link #why}. */
+  WaitCode code(Bytes requirement) {
     Market market = market(requirement);
     boolean hasNone = market.candidates().isEmpty() && !isPaused.test(market.requirement().kind());
-    return hasNone ? Candidate.whyNoSlots(workers, market.requirement()) : Optional.empty();
+    return hasNone ? Candidate.codeOfNone(workers, market.requirement()) : WaitCode.OTHER;
   }
 
   /** Returns the reason why a due task has no worker, as a text for users. */

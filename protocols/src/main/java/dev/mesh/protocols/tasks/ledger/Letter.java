@@ -89,6 +89,8 @@ public sealed interface Letter {
       out.u8(GRANT).i64(it.ticket()).text(it.task());
     } else if (this instanceof Release it) {
       out.u8(RELEASE).i64(it.ticket()).i64(it.freeInMillis());
+    } else {
+      throw new IllegalStateException("no form for " + this);
     }
   }
 

@@ -140,6 +140,8 @@ public sealed interface StepCommand {
       out.optional(it.notification(), TaskContent::writeTo);
     } else if (this instanceof RefuseChild it) {
       out.u8(REFUSE_CHILD).text(it.name()).text(it.check()).text(it.why());
+    } else {
+      throw new IllegalStateException("no form for " + this);
     }
   }
 

@@ -32,7 +32,7 @@ class ActivityTest {
   private static KindActivity activity(DeskFixture desk) {
     desk.call(new Call.GetActivity(desk.nextCall(), List.of("work")));
     BinaryWriter out = new BinaryWriter(256);
-    TaskCodec.write(desk.answers.get(0), out);
+    TaskCodec.write(desk.answers.get(0), 2, out);
     return ((Answer.Activity) TaskCodec.readAnswer(new BinaryReader(out.done()))).kinds().get(0);
   }
 

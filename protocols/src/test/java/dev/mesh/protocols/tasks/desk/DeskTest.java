@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Found;
 import dev.mesh.protocols.tasks.Answer.Reason;
@@ -106,6 +107,7 @@ class DeskTest {
         Optional.of(
             "no peer has a handler for kind 'work', and no outside worker asks for it now; the peers have handlers for nothing"),
         found("t").why());
+    assertEquals(WaitCode.NO_HANDLER, found("t").waitCode());
     desk.offer(A, 1);
     desk.submit("next");
     assertEquals(Optional.of("peer a, the only one that can run it, is busy"), found("next").why());
@@ -397,6 +399,7 @@ class DeskTest {
             .why()
             .orElseThrow()
             .startsWith("every peer that can run it is draining, or its handlers hang or wait: a"));
+    assertEquals(WaitCode.NO_SLOTS, found("t0").waitCode());
     desk.offer(B, 10);
     assertEquals(10, desk.orders.get(B.peer()).awards().size());
   }

@@ -40,7 +40,7 @@ final class Wire {
   /** Returns an answer as its caller gets it. */
   static Answer asReceived(Answer answer) {
     BinaryWriter out = new BinaryWriter(256);
-    TaskCodec.write(answer, out);
+    TaskCodec.write(answer, 2, out);
     return BinaryReader.readWhole(out.done(), TaskCodec::readAnswer);
   }
 
@@ -50,7 +50,14 @@ final class Wire {
   }
 
   void sendAnswers(PeerId from, PeerId to, SimulatedLedger ledger, List<Answer> answers) {
-    send(from, to, Type.ANSWERS, ledger, out -> out.list(answers, TaskCodec::write));
+    send(
+        from,
+        to,
+        Type.ANSWERS,
+        ledger,
+        out ->
+            out.list(
+                answers, (it, bytes) -> TaskCodec.write(it, ledger.isAtLevel2() ? 2 : 1, bytes)));
   }
 
   void send(PeerId from, PeerId to, SimulatedLedger ledger, WorkerReport report) {

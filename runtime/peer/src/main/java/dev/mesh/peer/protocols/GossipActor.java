@@ -203,6 +203,8 @@ public final class GossipActor extends AbstractBehavior<GossipActor.Command> {
         refusal = Optional.of(it.why());
       } else if (effect instanceof Effect.MessageRefused it) {
         misbehaviour.report(it.from(), "gossip", it.why());
+      } else if (!(effect instanceof Effect.FactsUpdated)) {
+        throw new IllegalStateException("no rule for " + effect);
       }
     }
     return refusal;

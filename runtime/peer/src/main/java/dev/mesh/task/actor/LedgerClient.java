@@ -109,6 +109,12 @@ public final class LedgerClient {
             .thenApply(LedgerClient::accepted);
   }
 
+  /** Asks the leader of its ledger for a task, without the payload. */
+  public CompletionStage<Answer.TaskView> find(String id) {
+    return call(ledgerOf(id), number -> new Call.Get(number, id, 0, false), Duration.ZERO)
+        .thenApply(answer -> ((Answer.Found) answer).task());
+  }
+
   /** Sends a {@link #call} to every ledger, and returns the answers by ledger number. */
   public CompletionStage<List<Answer>> callAll(Function<Long, Call> make) {
     return Stages.each(all(), ledger -> call(ledger, make, Duration.ZERO));

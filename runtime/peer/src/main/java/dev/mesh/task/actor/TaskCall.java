@@ -28,15 +28,7 @@ final class TaskCall extends OpenCalls.Call<Answer> {
   TaskCall(int ledger, Call call, Consumer<TaskCall> givenUp) {
     this.ledger = ledger;
     this.number = call.number();
-    this.changes =
-        !(call instanceof Call.Get
-            || call instanceof Call.GetGroup
-            || call instanceof Call.ListGroups
-            || call instanceof Call.ListHeld
-            || call instanceof Call.GetPaused
-            || call instanceof Call.GetCounts
-            || call instanceof Call.GetActivity
-            || call instanceof Call.ListTasks);
+    this.changes = call instanceof Call.Change;
     this.givenUp = givenUp;
   }
 

@@ -157,23 +157,23 @@ sealed interface TaskFrame {
     return parts;
   }
 
-  /** Writes the number of the ledger, and then the frame. */
-  default Bytes toBytes(int ledger) {
+  /** Writes the number of the ledger, and then the frame in the form of a feature level. */
+  default Bytes toBytes(int ledger, int level) {
     BinaryWriter out = new BinaryWriter(bytes()).u8(ledger);
     if (this instanceof Calls it) {
-      out.u8(CALLS).i32(it.calls().size());
-      it.calls().forEach(call -> TaskCodec.write(call, out));
+      out.u8(CALLS).list(it.calls(), TaskCodec::write);
     } else if (this instanceof Report it) {
       TaskCodec.write(it.report(), out.u8(REPORT));
     } else if (this instanceof Answers it) {
-      out.u8(ANSWERS).i32(it.answers().size());
-      it.answers().forEach(answer -> TaskCodec.write(answer, out));
+      out.u8(ANSWERS).list(it.answers(), (answer, to) -> TaskCodec.write(answer, level, to));
     } else if (this instanceof Work it) {
       TaskCodec.write(it.orders(), out.u8(WORK).i64(it.term()));
     } else if (this instanceof NotLeading it) {
       out.u8(NOT_LEADING).text(it.leader().map(PeerId::value).orElse(""));
     } else if (this instanceof Leading it) {
-      out.u8(LEADING).i64(it.term()).u8(it.restarted() ? 1 : 0);
+      out.u8(LEADING).i64(it.term()).flag(it.restarted());
+    } else {
+      throw new IllegalStateException("no form for " + this);
     }
     return out.done();
   }
@@ -187,21 +187,9 @@ sealed interface TaskFrame {
   private static TaskFrame read(BinaryReader in) {
     int kind = in.u8();
     return switch (kind) {
-      case CALLS -> {
-        List<Call> calls = new ArrayList<>();
-        for (int left = in.count(); left > 0; left--) {
-          calls.add(TaskCodec.readCall(in));
-        }
-        yield new Calls(calls);
-      }
+      case CALLS -> new Calls(in.list(TaskCodec::readCall));
       case REPORT -> new Report(TaskCodec.readReport(in));
-      case ANSWERS -> {
-        List<Answer> answers = new ArrayList<>();
-        for (int left = in.count(); left > 0; left--) {
-          answers.add(TaskCodec.readAnswer(in));
-        }
-        yield new Answers(answers);
-      }
+      case ANSWERS -> new Answers(in.list(TaskCodec::readAnswer));
       case WORK -> new Work(in.i64(), TaskCodec.readOrders(in));
       case NOT_LEADING -> {
         String leader = in.text();

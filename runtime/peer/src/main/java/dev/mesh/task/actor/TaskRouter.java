@@ -67,7 +67,8 @@ final class TaskRouter {
     if (to.equals(peer.self())) {
       deliver(new TaskMessage.Received(to, ledger, frame));
     } else {
-      frame.parts().forEach(part -> peer.send().accept(to, part.toBytes(ledger)));
+      int level = peer.directory().get().levels().current();
+      frame.parts().forEach(part -> peer.send().accept(to, part.toBytes(ledger, level)));
     }
   }
 

@@ -2,8 +2,8 @@ package dev.mesh.task.service;
 
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.task.TaskStatus;
-import dev.mesh.task.TaskView;
+import dev.mesh.protocols.tasks.Answer.TaskView;
+import dev.mesh.protocols.tasks.Call.Phase;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,10 +34,6 @@ public final class Deadlock {
   /** The patience while other awaited tasks may still end, and so free a slot. */
   private static final long LONG_PATIENCE_MILLIS = 60_000;
 
-  // Parts of the reasons in Candidate.whyNone.
-  private static final String NO_SLOTS = "every peer that can run it";
-  private static final String NO_HANDLER = "has a handler for kind";
-
   private enum Prospect {
     /** The task needs no slot of a peer, or its state is unknown. */
     INDEPENDENT,
@@ -64,7 +60,7 @@ public final class Deadlock {
 
   /**
    * @param isPeer tells peers from workers outside the mesh
-   * @param read returns the task with an id
+   * @param read asks the leader of its ledger for the task with an id
    */
   public Deadlock(
       PeerId self, Predicate<PeerId> isPeer, Function<String, CompletionStage<TaskView>> read) {
@@ -105,18 +101,18 @@ public final class Deadlock {
   }
 
   private Prospect prospectOf(TaskView task) {
-    if (task.stale() || task.status().terminal()) {
+    if (task.phase().isEnd()) {
       return Prospect.INDEPENDENT;
-    } else if (task.status() == TaskStatus.QUEUED) {
-      String why = task.why().orElse("");
-      if (why.contains(NO_SLOTS)) {
-        return Prospect.STARVED;
-      }
-      return why.contains(NO_HANDLER) ? Prospect.INDEPENDENT : Prospect.UNCERTAIN;
+    } else if (task.phase() == Phase.QUEUED) {
+      return switch (task.waitCode()) {
+        case NO_SLOTS -> Prospect.STARVED;
+        case NO_HANDLER -> Prospect.INDEPENDENT;
+        case NO_CAPABILITY, OTHER -> Prospect.UNCERTAIN;
+      };
     }
-    PeerId worker = task.peer().orElseThrow();
+    PeerId worker = task.record().award().orElseThrow().worker().peer();
     if (worker.equals(self)) {
-      return task.status() == TaskStatus.RUNNING ? Prospect.WAITS_HERE : Prospect.STARVED;
+      return task.phase() == Phase.RUNNING ? Prospect.WAITS_HERE : Prospect.STARVED;
     }
     return isPeer.test(worker) ? Prospect.UNCERTAIN : Prospect.INDEPENDENT;
   }

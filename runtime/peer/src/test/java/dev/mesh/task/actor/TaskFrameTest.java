@@ -27,7 +27,7 @@ class TaskFrameTest {
 
   private static List<TaskFrame> sent(TaskFrame frame) {
     return frame.parts().stream()
-        .map(part -> part.toBytes(63))
+        .map(part -> part.toBytes(63, 2))
         .peek(bytes -> assertTrue(bytes.length() < MAX_MESSAGE, bytes.length() + " bytes"))
         .map(bytes -> TaskFrame.fromBytes(new PeerId("a"), bytes))
         .peek(received -> assertEquals(63, received.ledger()))

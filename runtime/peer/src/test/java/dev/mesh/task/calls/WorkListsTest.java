@@ -70,7 +70,7 @@ class WorkListsTest {
       assertEquals(call, TaskCodec.readCall(new BinaryReader(out.done())));
     }
     BinaryWriter out = new BinaryWriter(64);
-    TaskCodec.write(LEDGERS.get(0), out);
+    TaskCodec.write(LEDGERS.get(0), 2, out);
     assertEquals(LEDGERS.get(0), TaskCodec.readAnswer(new BinaryReader(out.done())));
   }
 }

@@ -80,6 +80,8 @@ public final class ScheduleCodec {
       writeEntry(it.entry(), out.u8(ADOPTED));
     } else if (event instanceof Event.TookOver) {
       out.u8(TOOK_OVER);
+    } else {
+      throw new IllegalStateException("no form for " + event);
     }
   }
 

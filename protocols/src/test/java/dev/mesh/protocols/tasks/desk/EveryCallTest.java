@@ -1,0 +1,177 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.TaskCodec;
+import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Walks all permitted subclasses of calls and answers, with a different value in each field. */
+class EveryCallTest {
+  private final DeskFixture desk = new DeskFixture();
+  private final TaskRecord task = submitted();
+  private int next;
+
+  static Stream<Class<?>> calls() {
+    return recordsOf(Call.class);
+  }
+
+  static Stream<Class<?>> answers() {
+    return recordsOf(Answer.class);
+  }
+
+  private static Stream<Class<?>> recordsOf(Class<?> type) {
+    return type.isRecord()
+        ? Stream.of(type)
+        : Arrays.stream(type.getPermittedSubclasses()).flatMap(EveryCallTest::recordsOf);
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void aCallKeepsEveryField(Class<?> type) throws IOException {
+    Call call = (Call) filled(type);
+    assertEquals(
+        call,
+        BinaryReader.readWhole(bytes(out -> TaskCodec.write(call, out)), TaskCodec::readCall));
+    assertReleasedForm(type, bytes(out -> TaskCodec.write(call, out)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("answers")
+  void anAnswerKeepsEveryField(Class<?> type) throws IOException {
+    Answer answer = (Answer) filled(type);
+    assertEquals(answer, received(answer, 2));
+    assertReleasedForm(type, bytes(out -> TaskCodec.write(answer, 1, out)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void theDeskHasARuleAndAReadWritesNothing(Class<?> type) {
+    Call call = (Call) filled(type);
+    assertTrue(call instanceof Call.Read != call instanceof Call.Change, "a call has one nature");
+    desk.largestEntryBytes = 0;
+    desk.call(call);
+    assertFalse(desk.answers.toString().contains("no rule"), desk.answers::toString);
+    if (call instanceof Call.Read) {
+      assertEquals(0, desk.largestEntryBytes);
+    }
+  }
+
+  @Test
+  void onlyLevel1FindsTheCodeOfAWaitInItsWords() {
+    String quoted =
+        "its handler waits for the retry of a step (every peer that can run it is draining)";
+    Answer found =
+        new Answer.Found(
+            1,
+            new Answer.TaskView(task, 0, Optional.empty(), Optional.of(quoted), WaitCode.OTHER),
+            false);
+    assertEquals(WaitCode.OTHER, ((Answer.Found) received(found, 2)).task().waitCode());
+    assertEquals(WaitCode.NO_SLOTS, ((Answer.Found) received(found, 1)).task().waitCode());
+  }
+
+  private static void assertReleasedForm(Class<?> type, Bytes form) throws IOException {
+    String hex = HexFormat.of().formatHex(form.toArray());
+    Properties released = new Properties();
+    try (InputStream in = EveryCallTest.class.getResourceAsStream("forms-0.3.properties")) {
+      released.load(in);
+    }
+    assertEquals(released.getProperty(type.getSimpleName(), hex), hex);
+  }
+
+  private static Answer received(Answer answer, int level) {
+    return BinaryReader.readWhole(
+        bytes(out -> TaskCodec.write(answer, level, out)), TaskCodec::readAnswer);
+  }
+
+  private static Bytes bytes(Consumer<BinaryWriter> writer) {
+    BinaryWriter out = new BinaryWriter(256);
+    writer.accept(out);
+    return out.done();
+  }
+
+  private TaskRecord submitted() {
+    desk.submit("t");
+    return desk.view("t").record();
+  }
+
+  private Object filled(Type type) {
+    if (type instanceof ParameterizedType generic) {
+      Type[] of = generic.getActualTypeArguments();
+      Object item = filled(of[0]);
+      return switch (((Class<?>) generic.getRawType()).getSimpleName()) {
+        case "List" -> List.of(item);
+        case "Set" -> Set.of(item);
+        case "Optional" -> Optional.of(item);
+        case "Map" -> Map.of(item, filled(of[1]));
+        default -> throw new AssertionError("no sample of " + type);
+      };
+    }
+    Class<?> plain = (Class<?>) type;
+    int number = ++next;
+    Object known =
+        Map.<Class<?>, Object>of(
+                int.class,
+                number,
+                long.class,
+                (long) number,
+                double.class,
+                number / 8.0,
+                boolean.class,
+                true,
+                String.class,
+                "t" + number,
+                Bytes.class,
+                Bytes.utf8("b" + number),
+                TaskRecord.class,
+                task,
+                TaskContent.class,
+                task.content(),
+                Counts.class,
+                Counts.NONE)
+            .get(plain);
+    if (known != null) {
+      return known;
+    } else if (plain.isEnum()) {
+      return plain.getEnumConstants()[1];
+    }
+    return plain.isRecord() ? filledRecord(plain) : filled(plain.getPermittedSubclasses()[0]);
+  }
+
+  private Object filledRecord(Class<?> type) {
+    RecordComponent[] fields = type.getRecordComponents();
+    try {
+      return type.getDeclaredConstructor(
+              Arrays.stream(fields).map(RecordComponent::getType).toArray(Class<?>[]::new))
+          .newInstance(Arrays.stream(fields).map(it -> filled(it.getGenericType())).toArray());
+    } catch (ReflectiveOperationException e) {
+      throw new AssertionError("cannot fill " + type, e);
+    }
+  }
+}
