@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.PeerMode;

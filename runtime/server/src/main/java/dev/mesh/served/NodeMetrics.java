@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import dev.mesh.Mesh;
 import dev.mesh.clock.MeshClock;

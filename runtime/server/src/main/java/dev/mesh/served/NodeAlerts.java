@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import dev.mesh.alerts.Alert;
 import dev.mesh.alerts.AlertRules;

@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import com.typesafe.config.Config;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,5 +1,6 @@
-package dev.mesh.alerts;
+package dev.mesh.client.operator;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,12 +12,18 @@ import java.util.stream.Stream;
  * @param more the number of alerts that are not listed
  * @param unchecked the types whose facts could not be read in time
  */
-public record Alerts(List<Alert> listed, int more, List<Alert.Type> unchecked) {
+public record Alerts(
+    @JsonProperty("alerts") List<Alert> listed,
+    @JsonProperty("moreAlerts") int more,
+    @JsonProperty("uncheckedAlerts") List<Alert.Type> unchecked) {
   public static final int MAX_OF_TYPE = 25;
   public static final Alerts NONE = new Alerts(List.of(), 0, List.of());
 
+  private static final Comparator<Alert.Type> WORST_FIRST =
+      Comparator.comparingInt(Alert.Type.ALL::indexOf);
+
   /** Lists the first alerts of one type, and counts the others. */
-  static Alerts first(List<Alert> all) {
+  public static Alerts first(List<Alert> all) {
     int listed = Math.min(MAX_OF_TYPE, all.size());
     return new Alerts(List.copyOf(all.subList(0, listed)), all.size() - listed, List.of());
   }
@@ -25,12 +32,17 @@ public record Alerts(List<Alert> listed, int more, List<Alert.Type> unchecked) {
     return new Alerts(List.of(), 0, List.of(types));
   }
 
+  /** Returns the number of all alerts, listed or not. */
+  public int count() {
+    return listed.size() + more;
+  }
+
   public Alerts plus(Alerts other) {
     return new Alerts(
         Stream.concat(listed.stream(), other.listed.stream())
-            .sorted(Comparator.comparing(Alert::type))
+            .sorted(Comparator.comparing(Alert::type, WORST_FIRST))
             .toList(),
         more + other.more,
-        Stream.concat(unchecked.stream(), other.unchecked.stream()).sorted().toList());
+        Stream.concat(unchecked.stream(), other.unchecked.stream()).sorted(WORST_FIRST).toList());
   }
 }

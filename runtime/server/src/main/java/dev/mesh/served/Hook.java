@@ -1,4 +1,4 @@
-package dev.mesh.server;
+package dev.mesh.served;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.Config;

@@ -1,0 +1,330 @@
+package dev.mesh.served;
+
+import dev.mesh.Mesh;
+import dev.mesh.alerts.FailureReport;
+import dev.mesh.client.Release;
+import dev.mesh.client.operator.Alerts;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.clock.MeshClock;
+import dev.mesh.decision.Decisions;
+import dev.mesh.events.MeshEvents;
+import dev.mesh.events.PeerMode;
+import dev.mesh.groups.calls.GroupChangeException;
+import dev.mesh.groups.link.UnreachableLinks;
+import dev.mesh.http.api.JobApi;
+import dev.mesh.http.api.Problem;
+import dev.mesh.lock.Locks;
+import dev.mesh.memory.Consistency;
+import dev.mesh.memory.Memory;
+import dev.mesh.metrics.Metric;
+import dev.mesh.metrics.Report;
+import dev.mesh.operator.Operator;
+import dev.mesh.operator.PeerViews;
+import dev.mesh.peer.Peer;
+import dev.mesh.peer.operations.StopNotes;
+import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.machine.memory.MemoryQuery;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.protocols.GroupId;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Diagnosis;
+import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.MeshTasks;
+import dev.mesh.task.calls.WorkLists;
+import dev.mesh.task.schedule.Schedules;
+import dev.mesh.task.schedule.service.ScheduleClient;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/**
+ * The peer as the routes see it. The answers come from the actor system that {@link #serve} was
+ * last given, so the server can outlive an actor system. While the peer starts or replaces its
+ * system, a call that needs the mesh throws {@link Problem#starting}. Thread-safe; no call blocks.
+ * Tests override calls.
+ */
+public class ServedPeer {
+  /** How long a diagnosis is cached. Each diagnosis queries every peer and replica. */
+  private static final Duration MAX_AGE = Duration.ofMillis(250);
+
+  private final Store store;
+  private final MeshEvents events;
+  private final Hooks hooks;
+  private final MetricRecorder recorder;
+  private final Milestones milestones;
+  private final ReadOnlyPeriods readOnlyPeriods = new ReadOnlyPeriods();
+  private final NodeAlerts alerts;
+  private final CachedRead<Diagnosis> diagnoses = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<Optional<TaskCounts>> counts =
+      new CachedRead<>(MAX_AGE, System::nanoTime);
+
+  /** The id changes if the peer was removed from the registry and joins again as a new peer. */
+  private volatile PeerId self;
+
+  private volatile Mesh mesh; // null while there is no actor system
+  private volatile String waitReason = "the actor system is starting";
+  private CompletionStage<Void> recordingStopped; // null until stopRecording
+
+  @SuppressWarnings("this-escape") // the parts only keep the reference
+  public ServedPeer(Store store, PeerId self, MeshEvents events, Hooks hooks) {
+    this.store = store;
+    this.self = self;
+    this.events = events;
+    this.hooks = hooks;
+    this.recorder = new MetricRecorder(this, store);
+    this.milestones = new Milestones(this, hooks);
+    this.alerts = new NodeAlerts(this);
+    events.subscribe(readOnlyPeriods::onEvent);
+  }
+
+  /** Answers from this peer from now on. */
+  public void serve(Mesh started) {
+    self = started.self();
+    mesh = started;
+    started.ready().thenAcceptAsync(milestones::onReady);
+  }
+
+  /** Reports the peer as starting, with this reason, until the next {@link #serve}. */
+  public void suspend(String reason) {
+    waitReason = reason;
+    mesh = null;
+  }
+
+  /** Begins to record the history of the metrics. */
+  public void startRecording() {
+    recorder.start();
+  }
+
+  /**
+   * Stops recording metrics. For an orderly stop, the stage completes when the last report is
+   * written and the hook {@code before-stop} has ended. Only the first call has an effect.
+   */
+  public synchronized CompletionStage<Void> stopRecording(boolean isOrderly) {
+    if (recordingStopped == null) {
+      recordingStopped =
+          isOrderly
+              ? recorder.writeLastReport().thenCompose(hooks.beforeStop()::run).thenRun(() -> {})
+              : CompletableFuture.completedStage(null);
+      recorder.stop();
+    }
+    return recordingStopped;
+  }
+
+  /** Returns the peer in the current actor system; empty while there is none. */
+  public Optional<Mesh> mesh() {
+    return Optional.ofNullable(mesh);
+  }
+
+  /** Returns the peer's services, whose answers do not go through the application's threads. */
+  private Optional<Peer> peer() {
+    return mesh().map(it -> Peer.get(it.system()));
+  }
+
+  public PeerMode mode() {
+    return mesh().map(Mesh::mode).orElse(PeerMode.STARTING);
+  }
+
+  /** Returns whether the peer takes work: it reaches a majority, and has not begun to stop. */
+  public boolean isReady() {
+    return mode() == PeerMode.NORMAL
+        && tasksIfStarted().isPresent()
+        && peer().filter(it -> it.stop().hasBegun()).isEmpty();
+  }
+
+  public Health health() {
+    Mesh current = mesh;
+    if (current == null) {
+      return health(PeerMode.STARTING, Optional.empty(), List.of(waitReason));
+    }
+    PeerState state = Peer.get(current.system()).state();
+    PeerState.Condition condition = state.condition();
+    List<String> details = new ArrayList<>();
+    if (condition.mode() != PeerMode.NORMAL) {
+      details.add(condition.detail());
+      // A link port that is out of reach may be why the peer does not work.
+      UnreachableLinks.get(current.system()).findings(state.self()).stream()
+          .findFirst()
+          .ifPresent(it -> details.addAll(List.of(it.what(), it.remedy())));
+    }
+    StopNotes.get(current.system())
+        .first()
+        .ifPresent(it -> details.addAll(List.of(it.what(), it.remedy())));
+    return health(condition.mode(), state.group(GroupId.META).flatMap(GroupStatus::leader), details);
+  }
+
+  protected final Health health(PeerMode mode, Optional<PeerId> leader, List<String> details) {
+    return new Health(
+        mode.text(),
+        self.value(),
+        leader.map(PeerId::value),
+        details.stream().reduce((first, second) -> first + "; " + second),
+        Optional.of(Release.version()),
+        Release.commit());
+  }
+
+  /** Returns mesh time; this machine's own time while there is no actor system. */
+  public Instant now() {
+    return mesh().map(it -> MeshClock.get(it.system()).instant()).orElseGet(Instant::now);
+  }
+
+  /** Returns all peers that this peer knows, including itself, ordered by id. */
+  public List<PeerInfo> peers() {
+    return peer().map(it -> PeerViews.peers(it.state())).orElse(List.of());
+  }
+
+  /** Returns the latest events that this peer has recorded, across all its actor systems. */
+  public MeshEvents events() {
+    return events;
+  }
+
+  /** Returns the metrics that this peer has measured. Unknown values are absent. */
+  public Map<Metric, Double> metrics() {
+    return NodeMetrics.of(mesh(), readOnlyPeriods, store);
+  }
+
+  /** Reports on this peer's metrics over the last {@code timeframe}. */
+  public CompletionStage<Report> report(Duration timeframe) {
+    return recorder.report(timeframe);
+  }
+
+  public JobApi jobs() {
+    return milestones;
+  }
+
+  /** Returns the actor system that runs the peer's streams. */
+  public ClassicActorSystemProvider system() {
+    return started(mesh()).system();
+  }
+
+  protected Optional<Tasks> tasksIfStarted() {
+    return peer().flatMap(it -> it.lifecycle().tasks());
+  }
+
+  public Tasks tasks() {
+    return started(tasksIfStarted());
+  }
+
+  /** Returns the lists of task groups and claimed tasks. */
+  public WorkLists workLists() {
+    return ((MeshTasks) tasks()).lists();
+  }
+
+  public Schedules schedules() {
+    return new Schedules(ScheduleClient.get(started(mesh().filter(this::hasTasks)).system()));
+  }
+
+  public Locks locks() {
+    return Peer.get(started(mesh().filter(this::hasTasks)).system()).locks();
+  }
+
+  public Decisions decisions() {
+    return Peer.get(started(mesh().filter(this::hasTasks)).system()).decisions();
+  }
+
+  private boolean hasTasks(Mesh current) {
+    return Peer.get(current.system()).lifecycle().tasks().isPresent();
+  }
+
+  /**
+   * Returns one namespace of the shared memory.
+   *
+   * @throws dev.mesh.memory.MemoryException if the name is empty or too long
+   */
+  public Memory memory(String namespace) {
+    return started(peer()).memory().namespace(namespace);
+  }
+
+  /**
+   * Lists the namespaces that begin with {@code prefix}, without any check of rights. Shorter names
+   * come first.
+   *
+   * @param except leaves out the namespaces with this prefix
+   * @param after the list begins after this name; empty to begin with the first
+   */
+  public CompletionStage<List<String>> namespaces(
+      String prefix, Optional<String> except, String after, int limit, Consistency consistency) {
+    MemoryQuery.Namespaces query = new MemoryQuery.Namespaces(prefix, except, after, limit);
+    return started(peer()).memory().namespaces(query, consistency);
+  }
+
+  /** Returns recent counts, as {@link Operator#countsIfQuick} finds them. */
+  public CompletionStage<Optional<TaskCounts>> countsIfQuick() {
+    Optional<Tasks> tasks = tasksIfStarted();
+    return counts.get(tasks.isPresent(), () -> Operator.countsIfQuick(tasks));
+  }
+
+  /** Returns a recent diagnosis, or a new one if this peer has noticed a change of the mesh. */
+  public CompletionStage<Diagnosis> diagnose() {
+    return operate(
+        operator -> {
+          PeerState state = started(peer()).state();
+          return diagnoses.get(
+              List.of(
+                  state.incarnation(),
+                  state.condition(),
+                  state.directory(),
+                  state.health(),
+                  state.stoppedIncarnations()),
+              () -> operator.diagnose(countsIfQuick()));
+        });
+  }
+
+  /** Returns the signs that work does not get done. The stage neither hangs nor fails. */
+  public CompletionStage<Alerts> alerts() {
+    return tasksIfStarted()
+        .flatMap(tasks -> mesh().map(it -> alerts.alerts(tasks, ScheduleClient.get(it.system()))))
+        .orElse(CompletableFuture.completedStage(NodeAlerts.WORK_UNKNOWN))
+        .thenCombine(alerts.ofLedgers(), Alerts::plus);
+  }
+
+  /** Groups the newest failed tasks by their errors. */
+  public CompletionStage<FailureReport> failures() {
+    return alerts.failures(tasks());
+  }
+
+  protected Operator operator() {
+    return new Operator(started(mesh()).system());
+  }
+
+  /** Runs an operator's command. A refusal fails the stage with its {@link Problem}. */
+  public <T> CompletionStage<T> operate(Function<Operator, CompletionStage<T>> command) {
+    return CompletableFuture.completedFuture(command)
+        .thenCompose(it -> it.apply(operator()))
+        .exceptionallyCompose(failure -> CompletableFuture.failedStage(problem(failure)));
+  }
+
+  private Throwable problem(Throwable failure) {
+    Throwable cause = Failures.unwrap(failure);
+    if (cause instanceof Operator.Starting) {
+      return Problem.starting(health());
+    } else if (cause instanceof GroupChangeException refusal) {
+      return switch (refusal.reason()) {
+        case UNKNOWN -> new Problem(404, "unknown", refusal.getMessage());
+        case CONFLICT -> new Problem(409, "conflict", refusal.getMessage());
+      };
+    } else if (cause instanceof ReplicatedLogException refusal) {
+      return switch (refusal.reason()) {
+        case OVERLOADED -> new Problem(429, "too-much", refusal.getMessage());
+        case OUTCOME_UNKNOWN -> Problem.outcomeUnknown(refusal.getMessage());
+        case UNAVAILABLE, TOO_LARGE -> new Problem(503, "unavailable", refusal.getMessage());
+      };
+    }
+    return cause;
+  }
+
+  protected final <T> T started(Optional<T> service) {
+    return service.orElseThrow(() -> Problem.starting(health()));
+  }
+}
