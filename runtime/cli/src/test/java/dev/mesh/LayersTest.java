@@ -2,6 +2,7 @@ package dev.mesh;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -22,6 +23,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
+import dev.mesh.served.ServedPeer;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -64,11 +66,11 @@ class LayersTest {
           .layer("command line")
           .definedBy("dev.mesh.cli..")
           .layer("node")
-          .definedBy("dev.mesh.server..")
+          .definedBy("dev.mesh.server..", "dev.mesh.served..")
           .layer("http")
           .definedBy("dev.mesh.http..", "dev.mesh.mcp..")
           .layer("peer")
-          .definedBy("dev.mesh", "dev.mesh.node", "dev.mesh.peer..")
+          .definedBy("dev.mesh", "dev.mesh.node", "dev.mesh.peer..", "dev.mesh.operator..")
           .layer("decisions")
           .definedBy("dev.mesh.decision..")
           .layer("tasks")
@@ -121,6 +123,10 @@ class LayersTest {
           .ignoreDependency(
               "dev.mesh.persistence.replicated.ReplicatedMachine",
               "dev.mesh.statemachine.ReplicatedMachine")
+          // The routes reach the peer through this one class.
+          .ignoreDependency(
+              resideInAnyPackage("dev.mesh.http..", "dev.mesh.mcp.."),
+              belongToAnyOf(ServedPeer.class))
           // OpenCalls also ends HTTP requests when the peer stops; the others are plain helpers.
           .ignoreDependency(
               resideInAPackage("dev.mesh.http.."),

@@ -2,63 +2,48 @@ package dev.mesh;
 
 import dev.mesh.OperatorException.Reason;
 import dev.mesh.groups.calls.GroupChangeException;
+import dev.mesh.operator.Operator;
 import dev.mesh.peer.Peer;
-import dev.mesh.peer.operations.OperatorServices;
-import dev.mesh.peer.status.Diagnoses;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
-import dev.mesh.persistence.ReplicatedLogExtension;
-import dev.mesh.persistence.machine.directory.DirectoryClient;
-import dev.mesh.persistence.machine.directory.DirectoryCommand;
+import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Directory;
-import dev.mesh.task.TaskCounts;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Carries out the operator's calls of {@link Mesh}, and converts their answers. Thread-safe. */
+/**
+ * Gives the answers and failures of the {@link Operator} the types of {@link Mesh}. Thread-safe.
+ */
 final class OperatorCalls {
   private static final Duration LEAVE_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
-  /** How long a status waits for the counts of the tasks, which need a majority. */
-  private static final long COUNTS_SECONDS = 2;
-
-  private final ActorSystem<?> system;
+  private final Operator operator;
   private final Peer peer;
   private final OpenCalls calls;
 
   OperatorCalls(ActorSystem<?> system, Peer peer) {
-    this.system = system;
+    this.operator = new Operator(system);
     this.peer = peer;
     this.calls = OpenCalls.get(system);
   }
 
   CompletionStage<MeshStatus> status() {
     return call(
-        services -> {
-          Directory directory = peer.state().directory();
-          return Diagnoses.make(system, services.healthCheck(), counts())
+        () -> {
+          Directory directory = operator.directory();
+          return operator
+              .diagnose(Operator.countsIfQuick(peer.lifecycle().tasks()))
               .thenApply(diagnosis -> status(directory, diagnosis));
         });
-  }
-
-  private CompletionStage<Optional<TaskCounts>> counts() {
-    return peer.lifecycle()
-        .tasks()
-        .map(tasks -> tasks.counts().handle((counts, failure) -> Optional.ofNullable(counts)))
-        .orElse(CompletableFuture.completedStage(Optional.empty()))
-        .toCompletableFuture()
-        .completeOnTimeout(Optional.empty(), COUNTS_SECONDS, TimeUnit.SECONDS);
   }
 
   private static MeshStatus status(Directory directory, Diagnosis diagnosis) {
@@ -85,15 +70,12 @@ final class OperatorCalls {
   }
 
   CompletionStage<Void> drain(PeerId id, boolean isDrained) {
-    return call(services -> record(id, new DirectoryCommand.Drain(id, isDrained)));
+    return call(() -> operator.drain(id, isDrained).thenAccept(done -> {}));
   }
 
   CompletionStage<Void> leave(PeerId id) {
     long deadlineNanos = System.nanoTime() + LEAVE_TIMEOUT.toNanos();
-    return call(
-        services ->
-            record(id, new DirectoryCommand.Leave(id))
-                .thenCompose(recorded -> awaitLeft(id, deadlineNanos)));
+    return call(() -> operator.leave(id).thenCompose(recorded -> awaitLeft(id, deadlineNanos)));
   }
 
   private CompletionStage<Void> awaitLeft(PeerId id, long deadlineNanos) {
@@ -121,42 +103,18 @@ final class OperatorCalls {
       return CompletableFuture.failedStage(
           new OperatorException(Reason.REFUSED, "no peer is named; name all lost peers at once"));
     }
-    return call(
-        services ->
-            services
-                .majorityRecovery()
-                .forget(lost, services.groups())
-                .thenApply(impact -> new DataLoss(impact.incomplete(), impact.empty())));
+    return call(() -> operator.forget(lost.stream().map(PeerId::value).toList()))
+        .thenApply(it -> new DataLoss(groups(it.incomplete()), groups(it.empty())));
   }
 
-  /** Records a change of a registered peer in group 0. */
-  private CompletionStage<Void> record(PeerId id, DirectoryCommand command) {
-    Set<PeerId> registry = peer.state().registry();
-    if (!registry.contains(id)) {
-      throw new OperatorException(
-          Reason.UNKNOWN_PEER, "the mesh has no peer '%s'; it has %s".formatted(id, registry));
-    }
-    return new DirectoryClient(ReplicatedLogExtension.get(system))
-        .propose(command)
-        .thenAccept(
-            answer -> {
-              if (!answer.isDone()) {
-                throw new OperatorException(Reason.REFUSED, answer.refusal().orElseThrow());
-              }
-            });
+  private static List<GroupId> groups(List<String> numbers) {
+    return numbers.stream().map(it -> new GroupId(Integer.parseInt(it))).toList();
   }
 
-  private <T> CompletionStage<T> call(Function<OperatorServices, CompletionStage<T>> work) {
-    Optional<OperatorServices> services =
-        peer.lifecycle().operatorServices().filter(any -> peer.state().directory().isFounded());
-    if (services.isEmpty()) {
-      return CompletableFuture.failedStage(
-          new OperatorException(
-              Reason.UNAVAILABLE, "this peer belongs to no mesh yet; wait for Mesh.ready()"));
-    }
+  private <T> CompletionStage<T> call(Supplier<CompletionStage<T>> work) {
     return calls.follow(
-        CompletableFuture.completedFuture(services.get())
-            .thenCompose(work)
+        CompletableFuture.completedFuture(work)
+            .thenCompose(Supplier::get)
             .exceptionallyCompose(failure -> CompletableFuture.failedStage(converted(failure))),
         OperatorCalls::unanswered);
   }
@@ -167,7 +125,10 @@ final class OperatorCalls {
 
   private static Throwable converted(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
-    if (cause instanceof GroupChangeException it) {
+    if (cause instanceof Operator.Starting) {
+      return new OperatorException(
+          Reason.UNAVAILABLE, "this peer belongs to no mesh yet; wait for Mesh.ready()");
+    } else if (cause instanceof GroupChangeException it) {
       boolean isUnknown = it.reason() == GroupChangeException.Reason.UNKNOWN;
       return new OperatorException(
           isUnknown ? Reason.UNKNOWN_PEER : Reason.REFUSED, it.getMessage());

@@ -8,6 +8,7 @@ import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
+import dev.mesh.operator.Operator;
 import dev.mesh.peer.Peer;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
@@ -82,7 +83,7 @@ class EndedMeshTest {
     offered.put(
         "tasks", mesh -> mesh.tasks().list(new Tasks.Query(Optional.empty(), 1, Optional.empty())));
     offered.put("overview", mesh -> groups(mesh).overview());
-    offered.put("transfer", mesh -> groups(mesh).transfer("1", mesh.self().value()));
+    offered.put("transfer", mesh -> new Operator(mesh.system()).transfer("1", mesh.self().value()));
   }
 
   private static GroupOperations groups(Mesh mesh) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.peer.Peer;
+import dev.mesh.operator.Operator;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.statemachine.Replicated;
 import java.io.IOException;
@@ -40,13 +40,7 @@ final class RaftSpec implements Spec {
 
   private static void takeLead(Node node, Replicated group) {
     if (!group.isLeader()) {
-      Peer peer = Peer.get(node.mesh().system());
-      get(
-          peer.lifecycle()
-              .operatorServices()
-              .orElseThrow()
-              .groups()
-              .transfer(GROUP, node.id("c").value()));
+      get(new Operator(node.mesh().system()).transfer(GROUP, node.id("c").value()));
     }
     assertTrue(group.isLeader());
   }

@@ -82,7 +82,7 @@ class EmbeddedServerTest {
     b.left().toCompletableFuture().join();
     await().atMost(Duration.ofMinutes(1)).until(() -> !isOpen(second));
     assertFalse(b.system().whenTerminated().isCompleted());
-    assertTrue(Files.exists(folder.resolve("b").resolve(MetricRecorder.LAST_REPORT)));
+    assertTrue(Files.exists(folder.resolve("b").resolve("last-report.json")));
     assertTrue(isOpen(first));
     terminate();
     assertFalse(isOpen(first));

@@ -1,23 +1,35 @@
 package dev.mesh.surface;
 
 import com.typesafe.config.ConfigFactory;
+import dev.mesh.alerts.FailureReport;
+import dev.mesh.backup.Manifest;
+import dev.mesh.client.operator.Alerts;
+import dev.mesh.client.operator.Done;
+import dev.mesh.client.operator.GroupInfo;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.decision.Decisions;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.FakeRegistry;
+import dev.mesh.http.FakeOperator;
 import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
-import dev.mesh.http.api.MeshApi;
+import dev.mesh.lock.Locks;
 import dev.mesh.metrics.History;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
+import dev.mesh.operator.Operator;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreFixtures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.served.ServedPeer;
+import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.Tasks;
 import dev.mesh.task.replay.StepClaims;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
@@ -68,7 +80,6 @@ final class SamplePeer implements AutoCloseable {
     List<PeerId> replicas = Stream.of("a", "b", "c", "d").map(PeerId::new).toList();
     samples.put(ReplicaSet.class, new ReplicaSet(Bytes.utf8("a"), replicas));
     Stream.of(Metric.values()).forEach(metric -> metrics.put(metric, 1.0));
-    samples.put(Directory.class, new FakeRegistry().directory());
     samples.put(TaskClaims.class, sample(StepClaims.class));
     samples.put(Report.class, report(folder));
     for (int round = 0; round < 2; round++) { // the second round drops the events of the first
@@ -77,7 +88,7 @@ final class SamplePeer implements AutoCloseable {
     HttpSettings settings =
         HttpSettings.of(
             ConfigFactory.parseString("mesh.http.port = 0").withFallback(ConfigFactory.load()));
-    server = HttpServer.start((MeshApi) sample(MeshApi.class), settings);
+    server = HttpServer.start(new Served(), settings);
   }
 
   String url() {
@@ -145,6 +156,122 @@ final class SamplePeer implements AutoCloseable {
           Arrays.stream(components).map(it -> sample(it.getGenericType())).toArray());
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("SamplePeer needs a sample of " + type + "; add one", e);
+    }
+  }
+
+  private <T> T one(Class<T> type) {
+    return type.cast(sample(type));
+  }
+
+  private <T> CompletionStage<T> later(Class<T> type) {
+    return CompletableFuture.completedStage(one(type));
+  }
+
+  private final class Served extends ServedPeer {
+    Served() {
+      super(null, PEER, events, null);
+    }
+
+    @Override
+    public PeerMode mode() {
+      return PeerMode.NORMAL;
+    }
+
+    @Override
+    public Health health() {
+      return one(Health.class);
+    }
+
+    @Override
+    public List<PeerInfo> peers() {
+      return List.of(one(PeerInfo.class));
+    }
+
+    @Override
+    public Map<Metric, Double> metrics() {
+      return metrics;
+    }
+
+    @Override
+    public CompletionStage<Report> report(Duration timeframe) {
+      return later(Report.class);
+    }
+
+    @Override
+    public Instant now() {
+      return TIME;
+    }
+
+    @Override
+    protected Optional<Tasks> tasksIfStarted() {
+      return Optional.of(one(Tasks.class));
+    }
+
+    @Override
+    public Locks locks() {
+      return one(Locks.class);
+    }
+
+    @Override
+    public Decisions decisions() {
+      return one(Decisions.class);
+    }
+
+    @Override
+    public CompletionStage<Diagnosis> diagnose() {
+      return later(Diagnosis.class);
+    }
+
+    @Override
+    public CompletionStage<Alerts> alerts() {
+      return later(Alerts.class);
+    }
+
+    @Override
+    public CompletionStage<FailureReport> failures() {
+      return later(FailureReport.class);
+    }
+
+    @Override
+    protected Operator operator() {
+      return new Operated();
+    }
+  }
+
+  private final class Operated extends FakeOperator {
+    @Override
+    public CompletionStage<List<GroupInfo>> groups() {
+      return CompletableFuture.completedStage(List.of(one(GroupInfo.class)));
+    }
+
+    @Override
+    public List<GroupInfo.Evidence> evidence() {
+      return List.of(one(GroupInfo.Evidence.class));
+    }
+
+    @Override
+    public CompletionStage<Done.GroupChange> remove(String group, String peer) {
+      return later(Done.GroupChange.class);
+    }
+
+    @Override
+    public CompletionStage<Done.Forgotten> forget(List<String> peers) {
+      return later(Done.Forgotten.class);
+    }
+
+    @Override
+    public CompletionStage<Manifest> beginBackup() {
+      return later(Manifest.class);
+    }
+
+    @Override
+    public CompletionStage<Bytes> backUpPbft(Set<String> groups) {
+      return later(Bytes.class);
+    }
+
+    @Override
+    public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
+      return later(RunningHandler.class);
     }
   }
 

@@ -4,8 +4,10 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * An event that a peer has noticed.
@@ -55,7 +57,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
    */
   public record PeerFailed(PeerId peer, PeerId by, Set<PeerId> confirmedBy) implements What {
     public PeerFailed {
-      confirmedBy = Set.copyOf(confirmedBy);
+      confirmedBy = Collections.unmodifiableSet(new TreeSet<>(confirmedBy));
     }
 
     @Override
@@ -112,7 +114,7 @@ public record MeshEvent(long id, Instant time, PeerId at, What what) {
   /** This peer, which belongs to the majority, removes lost peers from the cluster. */
   public record PeersRemoved(Set<PeerId> peers) implements What {
     public PeersRemoved {
-      peers = Set.copyOf(peers);
+      peers = Collections.unmodifiableSet(new TreeSet<>(peers));
     }
 
     @Override

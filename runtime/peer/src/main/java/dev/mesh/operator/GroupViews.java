@@ -26,7 +26,7 @@ import java.util.Set;
 
 /** Shows the replication groups as operators see them. */
 final class GroupViews {
-  private static final OptionalLong NONE = OptionalLong.empty();
+  private static final Optional<Long> NONE = Optional.empty();
 
   private GroupViews() {}
 
@@ -43,13 +43,13 @@ final class GroupViews {
         Optional.of(group.name()).filter(name -> !name.isEmpty()),
         GroupInfo.RAFT,
         group.leader().map(PeerId::value),
-        group.term(),
+        boxed(group.term()),
         Optional.empty(),
         NONE,
         NONE,
-        group.commit(),
-        group.applied(),
-        group.lag(),
+        boxed(group.commit()),
+        boxed(group.applied()),
+        boxed(group.lag()),
         NONE,
         NONE,
         Optional.empty(),
@@ -64,10 +64,10 @@ final class GroupViews {
         member.voter(),
         member.reachable(),
         Optional.empty(),
-        member.match(),
-        member.applied(),
-        member.lag(),
-        follower.flatMap(FollowerStatus::lag).map(FollowerStatus.Lag::millis).orElse(NONE),
+        boxed(member.match()),
+        boxed(member.applied()),
+        boxed(member.lag()),
+        follower.flatMap(FollowerStatus::lag).flatMap(it -> boxed(it.millis())),
         follower
             .flatMap(FollowerStatus::snapshot)
             .map(it -> new GroupInfo.Snapshot(it.sentBytes(), it.percent())));
@@ -82,13 +82,13 @@ final class GroupViews {
         Optional.empty(),
         NONE,
         status.primary().map(PeerId::value),
-        OptionalLong.of(own.view()),
-        OptionalLong.of(own.view()),
-        OptionalLong.of(own.committed()),
-        OptionalLong.of(own.executed()),
+        Optional.of(own.view()),
+        Optional.of(own.view()),
+        Optional.of(own.committed()),
+        Optional.of(own.executed()),
         NONE,
-        OptionalLong.of(own.stable()),
-        OptionalLong.of(Math.max(0, status.tolerance(faulty))),
+        Optional.of(own.stable()),
+        Optional.of(Math.max(0L, status.tolerance(faulty))),
         Optional.of(status.tolerance(Set.of()) >= 0),
         status.group().replicas().stream().map(it -> replica(it, status, faulty)).toList());
   }
@@ -102,7 +102,7 @@ final class GroupViews {
         report.isPresent(),
         Optional.of(faulty.contains(peer)),
         NONE,
-        report.map(it -> OptionalLong.of(it.executed())).orElse(NONE),
+        report.map(StatusReport::executed),
         NONE,
         NONE,
         Optional.empty());
@@ -138,6 +138,10 @@ final class GroupViews {
       }
     }
     return new Leaders(policy.preferredZone(), pins, avoided);
+  }
+
+  private static Optional<Long> boxed(OptionalLong value) {
+    return value.stream().boxed().findAny();
   }
 
   static String number(GroupId group) {

@@ -119,6 +119,7 @@ public class Operator {
 
   /** Removes peers that will never return, when a majority is lost. None of them may answer. */
   public CompletionStage<Done.Forgotten> forget(List<String> peers) {
+    directory(); // without one, every peer would seem unknown
     Set<PeerId> lost = peers.stream().map(GroupOperations::peerOf).collect(Collectors.toSet());
     return services()
         .majorityRecovery()

@@ -1,6 +1,5 @@
-package dev.mesh.server;
+package dev.mesh.operator;
 
-import dev.mesh.Mesh;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.peer.Peer;
@@ -17,23 +16,24 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
 /**
  * An immediate run of the leader balancing and the neighbour search. The run transfers each group's
  * leadership to the planned leader, and looks for this peer's missing neighbours.
  */
-record Rewiring(Mesh mesh, GroupOperations groups) {
+record Rewiring(ActorSystem<?> system, GroupOperations groups) {
   /** How long new neighbours may take to answer. */
   private static final long ANSWER_MILLIS = 500;
 
   /** Runs both steps, and returns a one-sentence description of each change. */
-  CompletionStage<List<String>> run() {
+  CompletionStage<List<String>> run(CompletionStage<Directory> directory) {
     List<PeerId> before = state().neighbours();
-    mesh.system().eventStream().tell(new EventStream.Publish<>(new OverlayActor.Search()));
+    system.eventStream().tell(new EventStream.Publish<>(new OverlayActor.Search()));
     return groups
         .overview()
-        .thenCombine(groups.latestDirectory(), this::moveLeaders)
+        .thenCombine(directory, this::moveLeaders)
         .thenCompose(moved -> moved)
         .thenApplyAsync(
             changes -> {
@@ -41,7 +41,7 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
               if (!Set.copyOf(before).equals(Set.copyOf(after))) {
                 changes.add(
                     "the neighbours of %s were %s and are now %s"
-                        .formatted(mesh.self(), before, after));
+                        .formatted(state().self(), before, after));
               }
               return changes;
             },
@@ -73,7 +73,7 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
 
   private CompletionStage<String> move(GroupOverview group, PeerId to) {
     return groups
-        .moveLeader(Integer.toString(group.group().value()), to)
+        .moveLeader(group.group(), to)
         .handle(
             (done, failure) ->
                 failure == null
@@ -84,6 +84,6 @@ record Rewiring(Mesh mesh, GroupOperations groups) {
   }
 
   private PeerState state() {
-    return Peer.get(mesh.system()).state();
+    return Peer.get(system).state();
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.alerts;
 
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
@@ -43,8 +45,7 @@ public final class AlertRules {
         .forEach(
             (ledger, it) ->
                 all.add(
-                    new Alert(
-                        Alert.Type.STALLED_LEDGER, ledger.toString(), it.what(), it.remedy())));
+                    new Alert(Alert.STALLED_LEDGER, ledger.toString(), it.what(), it.remedy())));
     return Alerts.first(all);
   }
 
@@ -79,7 +80,7 @@ public final class AlertRules {
             : "start a peer or a worker with a handler for it";
     return Optional.of(
         new Alert(
-            Alert.Type.UNHANDLED,
+            Alert.UNHANDLED,
             name,
             "nobody handles kind '%s': %s".formatted(name, waiting(kind)),
             "%s, or cancel the tasks on the live page; %s lists them"
@@ -97,7 +98,7 @@ public final class AlertRules {
     String name = kind.counts().name();
     return Optional.of(
         new Alert(
-            Alert.Type.BACKLOG,
+            Alert.BACKLOG,
             name,
             "kind '%s' stands still: %s, and none runs".formatted(name, waiting(kind)),
             "add a worker that can take them; %s says why they wait"
@@ -120,7 +121,7 @@ public final class AlertRules {
             period ->
                 "the backlog of kind '%s' grows: from %d to %d open tasks in %d minutes"
                     .formatted(name, kind.openBefore(2 * period), kind.openBefore(0), 2 * period))
-        .map(what -> new Alert(Alert.Type.BACKLOG, name, what, remedy));
+        .map(what -> new Alert(Alert.BACKLOG, name, what, remedy));
   }
 
   private static String waiting(WaitingKind kind) {
@@ -172,7 +173,7 @@ public final class AlertRules {
 
   private static Alert late(LateSchedule schedule, String why, String remedy) {
     String what = "schedule '%s' is late: %s".formatted(schedule.name(), why);
-    return new Alert(Alert.Type.LATE_SCHEDULE, schedule.name(), what, remedy);
+    return new Alert(Alert.LATE_SCHEDULE, schedule.name(), what, remedy);
   }
 
   /** Finds the kinds with tasks that have failed lately, and have not been run again. */
@@ -202,7 +203,7 @@ public final class AlertRules {
                 groups.size() == 1 ? "" : ", %d of them like this".formatted(groups.get(0).count()),
                 oneLine(groups.get(0).error()));
     String remedy = list(kind, "failed") + " lists the errors; " + afterFailures(kind, recent);
-    return new Alert(Alert.Type.FAILURES, kind, what, remedy);
+    return new Alert(Alert.FAILURES, kind, what, remedy);
   }
 
   /** Advises a retry only for tasks whose handler has not ruled it out. */

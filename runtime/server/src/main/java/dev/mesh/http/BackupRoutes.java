@@ -1,19 +1,21 @@
 package dev.mesh.http;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route;
+import dev.mesh.operator.Operator;
+import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.served.ServedPeer;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
@@ -22,9 +24,9 @@ import java.util.stream.Stream;
  * files, end it. The pBFT snapshots are a separate download.
  */
 final class BackupRoutes {
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  BackupRoutes(MeshApi mesh) {
+  BackupRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -37,16 +39,14 @@ final class BackupRoutes {
                 .taking("group"),
             Route.get("/v1/backups/{id}", call -> read(call.path("id"), call.parameters()))
                 .taking("peer", "file", "offset"),
-            Route.delete("/v1/backups/{id}", Route.atOnce(call -> end(call.path("id")))))
+            Route.delete("/v1/backups/{id}", call -> end(call.path("id"))))
         .map(route -> route.needing(Role.ADMIN))
         .toList();
   }
 
   private CompletionStage<Response> begin() {
-    return operations()
-        .beginBackup()
-        .thenApply(
-            manifest -> JsonResponses.json(201, JsonNodeFactory.instance.pojoNode(manifest)));
+    return mesh.operate(Operator::beginBackup)
+        .thenApply(manifest -> JsonResponses.json(201, Wire.write(manifest)));
   }
 
   private CompletionStage<Response> read(String id, Map<String, String> query) {
@@ -56,29 +56,32 @@ final class BackupRoutes {
       throw Problem.invalid(
           "%s names no chunk; ask for ?peer=ID&file=NAME&offset=0".formatted(query));
     }
-    return operations()
-        .readBackup(
-            id,
-            new PeerId(query.get("peer")),
-            query.get("file"),
-            Long.parseLong(query.get("offset")))
+    PeerId peer = new PeerId(query.get("peer"));
+    long offset = Long.parseLong(query.get("offset"));
+    return mesh.operate(it -> it.backups().read(id, peer, query.get("file"), offset))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedStage(
+                    Failures.unwrap(failure) instanceof IllegalArgumentException invalid
+                        ? Problem.invalid(invalid.getMessage())
+                        : failure))
         .thenApply(BackupRoutes::binary);
   }
 
   private CompletionStage<Response> backUpPbft(List<String> groups) {
-    return operations().backUpPbft(Set.copyOf(groups)).thenApply(BackupRoutes::binary);
+    return mesh.operate(it -> it.backUpPbft(Set.copyOf(groups))).thenApply(BackupRoutes::binary);
   }
 
   private static Response binary(Bytes bytes) {
     return Response.of(200, Response.BINARY, bytes);
   }
 
-  private Response end(String id) {
-    operations().endBackup(id);
-    return JsonResponses.ok(JsonResponses.object().put("id", id));
-  }
-
-  private OperationsApi operations() {
-    return mesh.operations().orElseThrow(() -> Problem.starting(mesh.health()));
+  private CompletionStage<Response> end(String id) {
+    return mesh.operate(
+        it -> {
+          it.backups().end(id);
+          return CompletableFuture.completedStage(
+              JsonResponses.ok(JsonResponses.object().put("id", id)));
+        });
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.decision.Decisions;
 import dev.mesh.http.access.Caller;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -13,6 +12,7 @@ import dev.mesh.http.json.DecisionJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.protocols.decision.Decision;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.List;
@@ -22,10 +22,10 @@ import java.util.concurrent.CompletionStage;
 /** The routes below {@code /v1/decisions}: propose, vote, and wait for the outcome. */
 final class DecisionRoutes {
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final HttpSettings settings;
 
-  DecisionRoutes(MeshApi mesh, HttpSettings settings) {
+  DecisionRoutes(ServedPeer mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
   }
@@ -47,7 +47,7 @@ final class DecisionRoutes {
   }
 
   private Decisions decisions() {
-    return mesh.decisions().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.decisions();
   }
 
   private CompletionStage<Decision> vote(String id, Caller caller, JsonNode json) {

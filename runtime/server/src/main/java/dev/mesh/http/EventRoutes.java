@@ -1,7 +1,7 @@
 package dev.mesh.http;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.Event;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.http.api.Problem;
@@ -11,6 +11,7 @@ import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.EventJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.wire.Wire;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -114,8 +115,8 @@ final class EventRoutes implements AutoCloseable {
           lastId.isPresent() ? events.after(lastId.getAsLong()) : events.recent();
       List<byte[]> lines = new ArrayList<>();
       if (lastId.isPresent() && batch.missed() > 0) {
-        ObjectNode missed = JsonNodeFactory.instance.objectNode().put("missed", batch.missed());
-        lines.add(ServerSentEvents.event("missed", Optional.empty(), missed));
+        ObjectNode missed = Wire.write(new Event.Missed(batch.missed()));
+        lines.add(ServerSentEvents.event(Event.Missed.NAME, Optional.empty(), missed));
       }
       for (MeshEvent event : batch.events()) {
         String name = EventJson.name(event.what());

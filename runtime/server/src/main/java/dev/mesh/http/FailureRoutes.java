@@ -2,14 +2,14 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.alerts.GroupRetry;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
-import dev.mesh.http.json.AlertJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -24,9 +24,9 @@ final class FailureRoutes {
   /** The time of the first call in milliseconds, and the place in the list of failed tasks. */
   private static final Pattern CURSOR = Pattern.compile("(\\d{1,14})~(.+)");
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  FailureRoutes(MeshApi mesh) {
+  FailureRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -37,9 +37,7 @@ final class FailureRoutes {
   }
 
   private CompletionStage<Response> list() {
-    return mesh.failures()
-        .orElseThrow(() -> Problem.starting(mesh.health()))
-        .thenApply(report -> JsonResponses.ok(AlertJson.write(report)));
+    return mesh.failures().thenApply(report -> JsonResponses.ok(Wire.write(report)));
   }
 
   private CompletionStage<Response> retry(Call call) {
@@ -53,7 +51,7 @@ final class FailureRoutes {
         cursor
             .map(it -> Long.parseLong(it.group(1)))
             .orElseGet(() -> mesh.now().toEpochMilli() + 1);
-    Tasks tasks = mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    Tasks tasks = mesh.tasks();
     return GroupRetry.run(tasks, id, Instant.ofEpochMilli(until), cursor.map(it -> it.group(2)))
         .thenApply(outcome -> JsonResponses.ok(json(outcome, until)));
   }

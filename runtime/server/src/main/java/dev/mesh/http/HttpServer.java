@@ -1,11 +1,11 @@
 package dev.mesh.http;
 
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.wire.Limits;
 import dev.mesh.http.wire.Listener;
 import dev.mesh.protocols.discovery.HostPort;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.served.ServedPeer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,7 +48,7 @@ public final class HttpServer {
    *
    * @throws UncheckedIOException if the address cannot be bound; nothing is left running
    */
-  public static HttpServer start(MeshApi mesh, HttpSettings settings) {
+  public static HttpServer start(ServedPeer mesh, HttpSettings settings) {
     Limits limits = Limits.ofProcess(settings.maxBody(), settings.maxWait().plus(ANSWER_MARGIN));
     if (limits.connections() < Limits.MAX_CONNECTIONS) {
       LOG.warn(
@@ -59,7 +59,7 @@ public final class HttpServer {
     return start(mesh, settings, limits);
   }
 
-  static HttpServer start(MeshApi mesh, HttpSettings settings, Limits limits) {
+  static HttpServer start(ServedPeer mesh, HttpSettings settings, Limits limits) {
     ExecutorService threads =
         Executors.newFixedThreadPool(
             WORKER_THREADS, new DefaultThreadFactory("mesh-http-work", true));

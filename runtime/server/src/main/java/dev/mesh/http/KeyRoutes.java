@@ -1,7 +1,7 @@
 package dev.mesh.http;
 
+import dev.mesh.client.operator.Done;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -9,6 +9,8 @@ import dev.mesh.http.route.Route;
 import dev.mesh.protocols.Names;
 import dev.mesh.security.PeerKeys;
 import dev.mesh.security.RevokedKeys;
+import dev.mesh.served.ServedPeer;
+import dev.mesh.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -18,10 +20,10 @@ import java.util.concurrent.CompletionStage;
 final class KeyRoutes {
   private static final int MAX_NAME = 64;
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final Optional<PeerKeys> keys;
 
-  KeyRoutes(MeshApi mesh, Optional<PeerKeys> keys) {
+  KeyRoutes(ServedPeer mesh, Optional<PeerKeys> keys) {
     this.mesh = mesh;
     this.keys = keys;
   }
@@ -37,12 +39,8 @@ final class KeyRoutes {
         "key '%s' is revoked; peers that reach a majority shut it out now. Give its machine a key of another name, and check 'mesh token list'"
             .formatted(name);
     return mesh.memory(RevokedKeys.NAMESPACE)
-        .orElseThrow(() -> Problem.starting(mesh.health()))
         .put(id, mesh.now().toString().getBytes(StandardCharsets.UTF_8))
-        .thenApply(
-            version ->
-                JsonResponses.json(
-                    200, JsonResponses.object().put("name", name).put("message", message)));
+        .thenApply(version -> JsonResponses.ok(Wire.write(new Done.Revoked(name, message))));
   }
 
   private String checkedId(String name) {

@@ -3,13 +3,13 @@ package dev.mesh.http;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.ActivityJson;
 import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.route.Route;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
 import java.util.List;
@@ -21,9 +21,9 @@ import java.util.concurrent.CompletionStage;
  * counts the tasks of each kind, and {@code /v1/activity} adds their last hour and their workers.
  */
 final class KindRoutes {
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  KindRoutes(MeshApi mesh) {
+  KindRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -54,7 +54,7 @@ final class KindRoutes {
   }
 
   private Tasks tasks() {
-    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.tasks();
   }
 
   private static CompletionStage<Response> answer(CompletionStage<List<String>> paused) {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -14,6 +13,7 @@ import dev.mesh.lock.Locks;
 import dev.mesh.protocols.locks.Claim;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,10 +30,10 @@ import java.util.function.BiFunction;
  */
 final class LockRoutes {
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final HttpSettings settings;
 
-  LockRoutes(MeshApi mesh, HttpSettings settings) {
+  LockRoutes(ServedPeer mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
   }
@@ -135,7 +135,7 @@ final class LockRoutes {
   }
 
   private Locks running() {
-    return mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.locks();
   }
 
   private static ArrayNode write(List<LockView> locks) {

@@ -1,7 +1,5 @@
 package dev.mesh.http;
 
-import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.MeshApi.NamespaceSearch;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -17,6 +15,7 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.Failures;
+import dev.mesh.served.ServedPeer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -43,9 +42,9 @@ final class MemoryRoutes {
 
   private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  MemoryRoutes(MeshApi mesh) {
+  MemoryRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -68,14 +67,12 @@ final class MemoryRoutes {
 
   private CompletionStage<Response> namespaces(Call call) {
     Consistency consistency = consistency(call);
-    NamespaceSearch query =
-        new NamespaceSearch(
+    return mesh.namespaces(
             call.parameter("prefix").orElse(""),
             call.caller().hiddenNamespaces(),
             call.parameter("after").orElse(""),
-            NAMESPACES_PER_PAGE + 1);
-    return mesh.namespaces(query, consistency)
-        .orElseThrow(() -> Problem.starting(mesh.health()))
+            NAMESPACES_PER_PAGE + 1,
+            consistency)
         .thenApply(
             names -> JsonResponses.ok(MemoryJson.writeNamespaces(names, NAMESPACES_PER_PAGE)))
         .thenApply(page -> JsonResponses.markStale(consistency == Consistency.STALE, page));
@@ -93,7 +90,7 @@ final class MemoryRoutes {
   private Memory memory(Call call, boolean isWrite) {
     String namespace = call.path("namespace");
     call.caller().checkNamespace(namespace, isWrite);
-    return mesh.memory(namespace).orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.memory(namespace);
   }
 
   /**
@@ -161,7 +158,7 @@ final class MemoryRoutes {
         MemoryEvents.response(
             memory.watch(call.parameter("prefix").orElse(""), since),
             call.caller(),
-            mesh.system().orElseThrow(() -> Problem.starting(mesh.health()))));
+            mesh.system()));
   }
 
   private CompletionStage<Response> write(Memory memory, Call call) {

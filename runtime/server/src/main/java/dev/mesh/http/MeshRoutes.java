@@ -2,7 +2,6 @@ package dev.mesh.http;
 
 import dev.mesh.http.access.AccessControl;
 import dev.mesh.http.access.Tokens;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
@@ -10,6 +9,7 @@ import dev.mesh.http.route.Router;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.mcp.McpRoute;
 import dev.mesh.mcp.tools.AgentsRoute;
+import dev.mesh.served.ServedPeer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * <p>To add a route, write it in the class of its group, or write a new class and list it here.
  * Then describe it for {@link OpenApiRoutes}. If the route needs something new from the peer, add a
- * method to {@link MeshApi}.
+ * method to {@link ServedPeer}.
  */
 final class MeshRoutes implements AutoCloseable {
   private final MetricRoutes metrics;
@@ -32,7 +32,7 @@ final class MeshRoutes implements AutoCloseable {
   /**
    * @param threads runs the work that would hold up an event loop
    */
-  MeshRoutes(MeshApi mesh, HttpSettings settings, Executor threads) {
+  MeshRoutes(ServedPeer mesh, HttpSettings settings, Executor threads) {
     Tokens tokens = new Tokens(mesh);
     this.metrics = new MetricRoutes(mesh, threads);
     this.events = new EventRoutes(mesh.events(), threads);
@@ -51,10 +51,7 @@ final class MeshRoutes implements AutoCloseable {
                 List.of(new McpRoute(mesh, threads).route(), new AgentsRoute(mesh).route()),
                 metrics.routes(),
                 events.routes(),
-                new PeerRoutes(mesh).routes(),
-                new ConsensusRoutes(mesh).routes(),
-                new UpgradeRoutes(mesh).routes(),
-                new DiscardRoutes(mesh).routes(),
+                new OperatorRoutes(mesh).routes(),
                 new TokenRoutes(tokens).routes(),
                 new KeyRoutes(mesh, settings.keys()).routes(),
                 new BackupRoutes(mesh).routes(),

@@ -1,8 +1,7 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.alerts.Alerts;
-import dev.mesh.http.api.MeshApi;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -15,6 +14,7 @@ import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Prometheus;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskCounts;
 import java.time.Duration;
 import java.util.List;
@@ -46,14 +46,14 @@ final class MetricRoutes implements AutoCloseable {
   private static final Set<String> METHODS =
       Set.of("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS");
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final Executor threads;
   private volatile Optional<Prometheus> prometheus = Optional.empty();
 
   /**
    * @param threads runs the work that would hold up an event loop
    */
-  MetricRoutes(MeshApi mesh, Executor threads) {
+  MetricRoutes(ServedPeer mesh, Executor threads) {
     this.mesh = mesh;
     this.threads = threads;
   }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -12,6 +11,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.Schedule.Missed;
 import dev.mesh.task.schedule.Schedule.Overlap;
@@ -31,9 +31,9 @@ import java.util.concurrent.CompletionStage;
 final class ScheduleRoutes {
   private static final Set<String> FIELDS = Set.of("when", "zone", "missed", "overlap", "task");
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  ScheduleRoutes(MeshApi mesh) {
+  ScheduleRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -187,6 +187,6 @@ final class ScheduleRoutes {
   }
 
   private Schedules schedules() {
-    return mesh.schedules().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.schedules();
   }
 }

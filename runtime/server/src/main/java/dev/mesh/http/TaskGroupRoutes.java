@@ -2,12 +2,12 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.Tasks;
@@ -23,10 +23,10 @@ import java.util.concurrent.CompletionStage;
 final class TaskGroupRoutes {
   private static final long DEFAULT_LIMIT = 100;
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final HttpSettings settings;
 
-  TaskGroupRoutes(MeshApi mesh, HttpSettings settings) {
+  TaskGroupRoutes(ServedPeer mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
   }
@@ -46,7 +46,7 @@ final class TaskGroupRoutes {
     int limit = call.number("limit", 1, WorkLists.MAX_GROUPS).orElse(DEFAULT_LIMIT).intValue();
     String prefix = call.parameter("prefix").orElse("");
     String after = call.parameter("after").orElse("");
-    WorkLists lists = mesh.workLists().orElseThrow(() -> Problem.starting(mesh.health()));
+    WorkLists lists = mesh.workLists();
     return (call.flag("open").orElse(false)
             ? lists.openGroups(prefix, after, limit)
             : lists.groups(prefix, after, limit))
@@ -94,7 +94,7 @@ final class TaskGroupRoutes {
   }
 
   private Tasks tasks() {
-    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.tasks();
   }
 
   private static ObjectNode json(TaskGroup group) {

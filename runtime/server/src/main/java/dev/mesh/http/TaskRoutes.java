@@ -4,8 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -15,6 +13,7 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.persistence.Stages;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskSearch;
@@ -37,10 +36,10 @@ import java.util.concurrent.CompletionStage;
 final class TaskRoutes {
   private static final int MAX_IDS = 100;
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final HttpSettings settings;
 
-  TaskRoutes(MeshApi mesh, HttpSettings settings) {
+  TaskRoutes(ServedPeer mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
   }
@@ -148,13 +147,12 @@ final class TaskRoutes {
   }
 
   private CompletionStage<Response> handler(String id) {
-    OperationsApi operations = mesh.operations().orElseThrow(() -> Problem.starting(mesh.health()));
     return tasks()
         .get(id)
         .thenCompose(
             task ->
                 task.status() == TaskStatus.RUNNING
-                    ? operations.handlerOf(task.peer().orElseThrow(), id)
+                    ? mesh.operate(it -> it.handlerOf(task.peer().orElseThrow(), id))
                     : CompletableFuture.completedStage(RunningHandler.NONE))
         .thenApply(
             handler ->
@@ -216,10 +214,10 @@ final class TaskRoutes {
   }
 
   private boolean isReadOnly() {
-    return mesh.health().mode() == PeerMode.READ_ONLY;
+    return mesh.mode() == PeerMode.READ_ONLY;
   }
 
   private Tasks tasks() {
-    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.tasks();
   }
 }

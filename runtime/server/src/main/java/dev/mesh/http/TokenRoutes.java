@@ -1,9 +1,8 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.Done;
+import dev.mesh.client.operator.Token;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
@@ -13,7 +12,9 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route;
 import dev.mesh.memory.Consistency;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -42,18 +43,15 @@ final class TokenRoutes {
     Role role = JsonFields.text(json, "role").map(Role::parse).orElse(Role.WORK);
     return tokens
         .add(name, role)
-        .thenApply(token -> JsonResponses.json(201, write(name, role).put("token", token)));
+        .thenApply(secret -> new Token(name, role.text(), Optional.of(secret), Optional.empty()))
+        .thenApply(token -> JsonResponses.json(201, Wire.write(token)));
   }
 
   private CompletionStage<Response> list() {
     return tokens
         .list(Consistency.LINEARIZABLE)
         .thenApply(
-            all -> {
-              ArrayNode json = JsonNodeFactory.instance.arrayNode();
-              all.forEach(it -> json.add(write(it.name(), it.role()).put("created", it.created())));
-              return JsonResponses.json(200, json);
-            });
+            all -> JsonResponses.ok(Wire.write(all.stream().map(TokenRoutes::listed).toList())));
   }
 
   private CompletionStage<Response> revoke(String name) {
@@ -70,12 +68,11 @@ final class TokenRoutes {
               String message =
                   "token '%s' is revoked; peers that reach a majority refuse it within 5 seconds"
                       .formatted(name);
-              return JsonResponses.json(
-                  200, JsonResponses.object().put("name", name).put("message", message));
+              return JsonResponses.ok(Wire.write(new Done.Revoked(name, message)));
             });
   }
 
-  private static ObjectNode write(String name, Role role) {
-    return JsonResponses.object().put("name", name).put("role", role.text());
+  private static Token listed(Tokens.Stored it) {
+    return new Token(it.name(), it.role().text(), Optional.empty(), Optional.of(it.created()));
   }
 }

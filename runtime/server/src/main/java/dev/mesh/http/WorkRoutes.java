@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -16,6 +15,7 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.persistence.Stages;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -48,10 +48,10 @@ final class WorkRoutes {
 
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final HttpSettings settings;
 
-  WorkRoutes(MeshApi mesh, HttpSettings settings) {
+  WorkRoutes(ServedPeer mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
   }
@@ -222,6 +222,6 @@ final class WorkRoutes {
   }
 
   private Tasks tasks() {
-    return mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.tasks();
   }
 }

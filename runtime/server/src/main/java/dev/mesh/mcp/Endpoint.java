@@ -2,12 +2,12 @@ package dev.mesh.mcp;
 
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import dev.mesh.served.ServedPeer;
 import io.modelcontextprotocol.common.McpTransportContext;
 import io.modelcontextprotocol.modern.JsonRpc;
 import io.modelcontextprotocol.modern.JsonRpc.JSONRPCRequest;
@@ -30,7 +30,7 @@ final class Endpoint {
   private final ModernServer modern;
   private final LegacyServer legacy;
 
-  Endpoint(MeshApi mesh, Tools tools, boolean allTools) {
+  Endpoint(ServedPeer mesh, Tools tools, boolean allTools) {
     this.modern = new ModernServer(tools, allTools, new TasksExtension(mesh, tools));
     this.legacy = new LegacyServer(tools, allTools);
   }

@@ -1,13 +1,13 @@
 package dev.mesh.mcp;
 
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,7 @@ public final class McpRoute {
   /** How many parsed forms of a message the SDK and the tools hold at once. */
   private static final int TREES = 7;
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final Executor threads;
 
   /**
@@ -34,7 +34,7 @@ public final class McpRoute {
   /**
    * @param threads runs the SDK and the tools, which would hold up an event loop
    */
-  public McpRoute(MeshApi mesh, Executor threads) {
+  public McpRoute(ServedPeer mesh, Executor threads) {
     this.mesh = mesh;
     this.threads = threads;
   }

@@ -4,12 +4,12 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import io.modelcontextprotocol.modern.McpException;
@@ -54,11 +54,11 @@ final class TasksExtension implements McpFeature {
     }
   }
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
   private final Tools tools;
 
-  TasksExtension(MeshApi mesh, Tools tools) {
+  TasksExtension(ServedPeer mesh, Tools tools) {
     this.tools = tools;
     this.mesh = mesh;
   }
@@ -109,7 +109,7 @@ final class TasksExtension implements McpFeature {
   }
 
   private CompletionStage<ObjectNode> answer(McpRequestContext context, String id) {
-    Tasks tasks = mesh.tasks().orElseThrow(() -> Problem.starting(mesh.health()));
+    Tasks tasks = mesh.tasks();
     Agent agent = Sdk.agentOf(context.transportContext());
     tools.renewLease(agent);
     if (context.method().equals(CANCEL)) {

@@ -1,7 +1,7 @@
 package dev.mesh.metrics;
 
-import dev.mesh.alerts.Alert;
-import dev.mesh.alerts.Alerts;
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -31,13 +31,13 @@ final class AlertMeters {
     }
     raised.register(rows, true);
     List<MultiGauge.Row<?>> types = new ArrayList<>();
-    for (Alert.Type type : Alert.Type.values()) {
+    for (String type : Alert.TYPES) {
       types.add(MultiGauge.Row.of(tags(type), alerts.unchecked().contains(type) ? 0 : 1));
     }
     checked.register(types, true);
   }
 
-  private static Tags tags(Alert.Type type) {
-    return Tags.of("type", type.text());
+  private static Tags tags(String type) {
+    return Tags.of("type", type);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mesh.metrics;
 
-import dev.mesh.alerts.Alerts;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.task.TaskCounts;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;

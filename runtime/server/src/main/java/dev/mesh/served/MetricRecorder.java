@@ -1,7 +1,6 @@
 package dev.mesh.served;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.metrics.History;
@@ -13,7 +12,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -44,15 +42,15 @@ final class MetricRecorder {
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("mesh-metrics", true));
   private final Semaphore waitingReports = new Semaphore(MAX_WAITING_REPORTS);
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final History history;
-  private final Path folder;
+  private final Store store;
   private final long startedNanos = System.nanoTime();
 
-  MetricRecorder(MeshApi mesh, Store store) {
+  MetricRecorder(ServedPeer mesh, Store store) {
     this.mesh = mesh;
     this.history = new History(store);
-    this.folder = store.folder();
+    this.store = store;
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // stop() ends the readings
@@ -95,7 +93,7 @@ final class MetricRecorder {
    */
   CompletionStage<ObjectNode> writeLastReport() {
     return CompletableFuture.completedFuture(mesh)
-        .thenApply(MeshApi::metrics) // read now, while the actor system is still running
+        .thenApply(ServedPeer::metrics) // read now, while the actor system is still running
         .thenApplyAsync(this::writeReport, thread)
         .orTimeout(LAST_REPORT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .exceptionally(
@@ -114,7 +112,7 @@ final class MetricRecorder {
             .report(mesh.health().peer(), now, Duration.ofNanos(System.nanoTime() - startedNanos))
             .json(true);
     try {
-      Files.writeString(folder.resolve(LAST_REPORT), report + "\n");
+      Files.writeString(store.folder().resolve(LAST_REPORT), report + "\n");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

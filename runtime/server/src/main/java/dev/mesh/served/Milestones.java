@@ -4,15 +4,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import dev.mesh.Mesh;
 import dev.mesh.http.api.JobApi;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
-import dev.mesh.http.json.PeerJson;
 import dev.mesh.memory.Memory;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -59,12 +58,12 @@ final class Milestones implements JobApi {
                   "mesh.replication.lease-reads",
                   "mesh.replication.replace-after"));
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final Hooks hooks;
   private final AtomicBoolean hasStarted = new AtomicBoolean();
   private final Semaphore jobCalls = new Semaphore(MAX_JOB_CALLS);
 
-  Milestones(MeshApi mesh, Hooks hooks) {
+  Milestones(ServedPeer mesh, Hooks hooks) {
     this.mesh = mesh;
     this.hooks = hooks;
   }
@@ -105,7 +104,7 @@ final class Milestones implements JobApi {
   @Override
   public CompletionStage<ObjectNode> begin(String group) {
     ObjectNode json = newRecord().put("job", group);
-    json.putArray("peers").addAll(mesh.peers().stream().map(PeerJson::write).toList());
+    json.set("peers", Wire.write(mesh.peers()));
     return record(NETWORK + group, json, hooks.beforeJob());
   }
 
@@ -167,6 +166,6 @@ final class Milestones implements JobApi {
   }
 
   private Memory memory() {
-    return mesh.memory(NAMESPACE).orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.memory(NAMESPACE);
   }
 }

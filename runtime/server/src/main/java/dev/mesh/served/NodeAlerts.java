@@ -1,12 +1,12 @@
 package dev.mesh.served;
 
-import dev.mesh.alerts.Alert;
 import dev.mesh.alerts.AlertRules;
-import dev.mesh.alerts.Alerts;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.alerts.FailureSample;
 import dev.mesh.alerts.WaitingKind;
-import dev.mesh.http.api.MeshApi;
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
+import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.task.TaskCounts;
@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Reads the facts for the {@link AlertRules}. It reads only on demand, and callers share the reads,
@@ -40,33 +39,26 @@ final class NodeAlerts {
   /** The failed tasks are read again at once when their number has changed by this factor. */
   private static final double FAILED_STEP = 1.02;
 
-  private static final Set<String> PRESENT = Set.of("up", "suspect");
-
   /** Leaves all those types unchecked whose facts come from the ledgers. */
   static final Alerts WORK_UNKNOWN =
-      Alerts.unknown(
-          Stream.of(Alert.Type.values())
-              .filter(it -> it != Alert.Type.STALLED_LEDGER)
-              .toArray(Alert.Type[]::new));
+      Alerts.unknown(Alert.UNHANDLED, Alert.BACKLOG, Alert.LATE_SCHEDULE, Alert.FAILURES);
 
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final CachedRead<KindFacts> kinds = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Reply.Late> schedules = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<FailureSample> failures = new CachedRead<>(MAX_AGE, System::nanoTime);
 
-  NodeAlerts(MeshApi mesh) {
+  NodeAlerts(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
   /** Finds the stalled ledgers. The facts come from the peers, so no ledger has to answer. */
   CompletionStage<Alerts> ofLedgers() {
-    Alerts unknown = Alerts.unknown(Alert.Type.STALLED_LEDGER);
     return mesh.diagnose()
-        .map(found -> found.thenApply(it -> AlertRules.ofLedgers(it.stalls())))
-        .orElse(CompletableFuture.completedStage(unknown))
-        .exceptionally(failure -> unknown);
+        .thenApply(it -> AlertRules.ofLedgers(it.stalls()))
+        .exceptionally(failure -> Alerts.unknown(Alert.STALLED_LEDGER));
   }
 
   CompletionStage<Alerts> alerts(Tasks tasks, ScheduleClient client) {
@@ -86,13 +78,12 @@ final class NodeAlerts {
             .thenApply(it -> AlertRules.ofSchedules(it.first(), it.count()));
     CompletionStage<Alerts> failed =
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
-    return ifQuick(ofKinds(tasks, counts), Alert.Type.UNHANDLED, Alert.Type.BACKLOG)
-        .thenCombine(ifQuick(late, Alert.Type.LATE_SCHEDULE), Alerts::plus)
-        .thenCombine(ifQuick(failed, Alert.Type.FAILURES), Alerts::plus);
+    return ifQuick(ofKinds(tasks, counts), Alert.UNHANDLED, Alert.BACKLOG)
+        .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
+        .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }
 
-  private static CompletionStage<Alerts> ifQuick(
-      CompletionStage<Alerts> found, Alert.Type... types) {
+  private static CompletionStage<Alerts> ifQuick(CompletionStage<Alerts> found, String... types) {
     return found
         .exceptionally(failure -> Alerts.unknown(types))
         .toCompletableFuture()
@@ -105,11 +96,7 @@ final class NodeAlerts {
       return CompletableFuture.completedStage(Alerts.NONE);
     }
     List<String> names = suspects.stream().map(TaskCounts.Kind::name).sorted().toList();
-    Set<String> peers =
-        mesh.peers().stream()
-            .filter(peer -> PRESENT.contains(peer.liveness().status()))
-            .map(MeshApi.Peer::id)
-            .collect(Collectors.toSet());
+    Set<String> peers = PeerInfo.presentAmong(mesh.peers());
     return kinds
         .get(names, () -> readKinds(tasks, names))
         .thenApply(facts -> suspects.stream().map(it -> waiting(it, facts, peers)).toList())

@@ -161,7 +161,8 @@ public class ServedPeer {
     StopNotes.get(current.system())
         .first()
         .ifPresent(it -> details.addAll(List.of(it.what(), it.remedy())));
-    return health(condition.mode(), state.group(GroupId.META).flatMap(GroupStatus::leader), details);
+    return health(
+        condition.mode(), state.group(GroupId.META).flatMap(GroupStatus::leader), details);
   }
 
   protected final Health health(PeerMode mode, Optional<PeerId> leader, List<String> details) {

@@ -10,6 +10,8 @@ import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.security.Exposure;
+import dev.mesh.served.Hooks;
+import dev.mesh.served.ServedPeer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -45,17 +47,19 @@ public final class ServerInApplication implements EmbeddedServer {
     Config config = system.settings().config();
     PeerServer server =
         new PeerServer(
-            StoreExtension.get(system).store(),
-            peer.state().self(),
-            peer.events(),
-            Hooks.of(config));
+            new ServedPeer(
+                StoreExtension.get(system).store(),
+                peer.state().self(),
+                peer.events(),
+                Hooks.of(config)));
     server.start(HttpSettings.of(config));
     stopWith(system, peer.stop(), server);
     LOG.info("The peer {} serves HTTP at {}", peer.state().self(), server.http().url());
     server
         .http()
         .ended()
-        .thenRun(() -> LOG.info("The peer {} serves HTTP no longer", server.self()));
+        .thenRun(
+            () -> LOG.info("The peer {} serves HTTP no longer", server.peer().health().peer()));
     // The caller may be creating the extension Mesh, so only another thread can wait for it.
     system
         .dispatchers()
@@ -68,7 +72,7 @@ public final class ServerInApplication implements EmbeddedServer {
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(),
         "mesh-last-report",
-        () -> server.stopRecording(true).thenApply(done -> Done.getInstance()));
+        () -> server.peer().stopRecording(true).thenApply(done -> Done.getInstance()));
     shutdown.addTask(
         GracefulStop.PHASE,
         "mesh-http",
@@ -79,7 +83,7 @@ public final class ServerInApplication implements EmbeddedServer {
     // A system can end without the coordinated shutdown, and its successor needs the port.
     Runnable close =
         () -> {
-          server.stopRecording(false);
+          server.peer().stopRecording(false);
           CompletableFuture.completedFuture(server)
               .thenCompose(PeerServer::stop)
               .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)
@@ -93,7 +97,7 @@ public final class ServerInApplication implements EmbeddedServer {
   }
 
   private static void serve(Mesh mesh, GracefulStop stop, PeerServer server) {
-    server.serve(mesh);
+    server.peer().serve(mesh);
     mesh.left()
         .thenRunAsync(
             () -> {
@@ -118,6 +122,6 @@ public final class ServerInApplication implements EmbeddedServer {
   }
 
   private static CompletionStage<Void> stop(PeerServer server, boolean isOrderly) {
-    return server.stopRecording(isOrderly).thenCompose(done -> server.stop());
+    return server.peer().stopRecording(isOrderly).thenCompose(done -> server.stop());
   }
 }

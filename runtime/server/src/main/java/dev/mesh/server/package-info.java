@@ -1,8 +1,7 @@
 /**
  * Connects the HTTP server to a peer, launched or embedded. Begin with {@link
  * dev.mesh.server.PeerServer}; {@code ServerInApplication} starts and stops it for an embedded
- * peer. {@code NodeApi} answers the HTTP server's requests from the current actor system; a new
- * route usually needs a method there.
+ * peer.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.server;

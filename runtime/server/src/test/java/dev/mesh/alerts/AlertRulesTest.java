@@ -3,6 +3,8 @@ package dev.mesh.alerts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.schedule.rules.LateSchedule;
@@ -57,7 +59,7 @@ class AlertRulesTest {
     assertEquals(
         List.of(
             new Alert(
-                Alert.Type.UNHANDLED,
+                Alert.UNHANDLED,
                 "-x",
                 "nobody handles kind '-x': 1100 tasks wait",
                 "start a peer or a worker with a handler for it, or cancel the tasks on the live page; 'mesh tasks --kind=-x --status queued' lists them")),

@@ -2,34 +2,33 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.decision.Decisions;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.api.ConsensusApi;
 import dev.mesh.http.api.JobApi;
-import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.OperationsApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.api.RegistryApi;
 import dev.mesh.http.body.JsonResponses;
-import dev.mesh.lock.Locks;
 import dev.mesh.memory.Memory;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
+import dev.mesh.operator.Operator;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
-import dev.mesh.protocols.heartbeat.FailureDetector.Health;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.WorkLists;
 import dev.mesh.task.schedule.Schedules;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,17 +39,18 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** A real HTTP server over fake tasks, memory and groups, for tests of the routes and commands. */
-public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
+public final class FakePeer extends ServedPeer implements JobApi, AutoCloseable {
 
   private final FakeTasks tasks;
   private final Map<String, FakeMemory> memories;
   private final HttpServer server;
-  private final MeshEvents events = new MeshEvents(3, InstantSource.system());
+  private static final PeerId SELF = new PeerId("fake");
   private volatile Optional<Schedules> schedules = Optional.empty();
   private volatile PeerMode mode = PeerMode.NORMAL;
   private volatile CountDownLatch blockedDiagnosis; // null unless diagnoses never complete
 
   private FakePeer(int port, FakeTasks tasks, Map<String, FakeMemory> memories) {
+    super(null, SELF, new MeshEvents(3, InstantSource.system()), null);
     this.tasks = tasks;
     this.memories = memories;
     this.server = HttpServer.start(this, settings(port));
@@ -117,8 +117,8 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   }
 
   @Override
-  public Optional<ClassicActorSystemProvider> system() {
-    return Optional.of(Streams.SYSTEM);
+  public ClassicActorSystemProvider system() {
+    return Streams.SYSTEM;
   }
 
   /** One actor system runs the watches of all fake peers. It starts at its first use. */
@@ -132,11 +132,6 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   }
 
   @Override
-  public MeshEvents events() {
-    return events;
-  }
-
-  @Override
   public Map<Metric, Double> metrics() {
     return mode == PeerMode.STARTING ? Map.of() : Map.of(Metric.LATENCY, 2.0);
   }
@@ -144,11 +139,6 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   @Override
   public CompletionStage<Report> report(Duration timeframe) {
     throw Problem.starting(health());
-  }
-
-  @Override
-  public Optional<CompletionStage<List<String>>> optimize() {
-    return Optional.empty();
   }
 
   @Override
@@ -167,33 +157,49 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   }
 
   @Override
-  public Health health() {
-    Optional<String> detail =
-        mode == PeerMode.NORMAL ? Optional.empty() : Optional.of("waiting for 2 of 3 peers");
-    return new Health(mode, "fake", Optional.of("fake"), detail);
+  public PeerMode mode() {
+    return mode;
   }
 
   @Override
-  public List<Peer> peers() {
+  public Health health() {
+    List<String> detail = mode == PeerMode.NORMAL ? List.of() : List.of("waiting for 2 of 3 peers");
+    return health(mode, Optional.of(SELF), detail);
+  }
+
+  @Override
+  public CompletionStage<Optional<TaskCounts>> countsIfQuick() {
+    return Operator.countsIfQuick(tasksIfStarted());
+  }
+
+  @Override
+  public WorkLists workLists() {
+    throw Problem.starting(health());
+  }
+
+  @Override
+  public List<PeerInfo> peers() {
     return List.of(
         peer("fake", "up", Optional.empty()),
         peer("other", "suspect", Optional.of("reported by fake")));
   }
 
-  private static Peer peer(String id, String status, Optional<String> why) {
-    return new Peer(
+  private static PeerInfo peer(String id, String status, Optional<String> why) {
+    return new PeerInfo(
         id,
         "127.0.0.1:7600",
         "default",
-        new Liveness(status, why, Optional.of(Duration.ofMillis(2))),
+        status,
+        why,
+        Optional.of(2.0),
         List.of("gpu"),
-        Map.of("queued", 0.0, "cpu", 0.5),
-        OptionalDouble.empty(),
+        new TreeMap<>(Map.of("queued", 0.0, "cpu", 0.5)),
+        Optional.empty(),
         List.of());
   }
 
   @Override
-  public Optional<Tasks> tasks() {
+  protected Optional<Tasks> tasksIfStarted() {
     return mode == PeerMode.STARTING ? Optional.empty() : Optional.of(tasks);
   }
 
@@ -203,23 +209,14 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   }
 
   @Override
-  public Optional<Schedules> schedules() {
-    return schedules;
+  public Schedules schedules() {
+    return started(schedules);
   }
 
   @Override
-  public Optional<Decisions> decisions() {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<Locks> locks() {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<Memory> memory(String namespace) {
-    return mode == PeerMode.STARTING ? Optional.empty() : Optional.of(fakeMemory(namespace));
+  public Memory memory(String namespace) {
+    tasks();
+    return fakeMemory(namespace);
   }
 
   /** Returns the keys of all namespaces. */
@@ -234,16 +231,17 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
   }
 
   @Override
-  public Optional<ConsensusApi> consensus() {
-    return mode == PeerMode.STARTING ? Optional.empty() : Optional.of(new FakeConsensus());
+  protected Operator operator() {
+    tasks();
+    return new FakeOperator();
   }
 
   /** Returns a healthy diagnosis, or one without quorum if the peer is read-only. */
   @Override
-  public Optional<CompletionStage<Diagnosis>> diagnose() {
+  public CompletionStage<Diagnosis> diagnose() {
     if (blockedDiagnosis != null) {
       blockedDiagnosis.countDown();
-      return Optional.of(new CompletableFuture<>());
+      return new CompletableFuture<>();
     }
     Diagnosis diagnosis =
         mode == PeerMode.NORMAL
@@ -259,23 +257,11 @@ public final class FakePeer implements MeshApi, JobApi, AutoCloseable {
                 List.of(new Diagnosis.Finding("the disk of fake is 90% full", "make room")),
                 Optional.of("1 of 2 peers are up"),
                 Map.of());
-    return mode == PeerMode.STARTING
-        ? Optional.empty()
-        : Optional.of(CompletableFuture.completedStage(diagnosis));
-  }
-
-  @Override
-  public Optional<RegistryApi> registry() {
-    return mode == PeerMode.STARTING ? Optional.empty() : Optional.of(new FakeRegistry());
+    return operate(started -> CompletableFuture.completedStage(diagnosis));
   }
 
   @Override
   public void close() {
     server.stop().toCompletableFuture().join();
-  }
-
-  @Override
-  public Optional<OperationsApi> operations() {
-    return Optional.empty();
   }
 }

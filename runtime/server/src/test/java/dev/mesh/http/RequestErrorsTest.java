@@ -3,7 +3,10 @@ package dev.mesh.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.http.api.MeshApi;
+import dev.mesh.client.operator.Health;
+import dev.mesh.metrics.Report;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -12,7 +15,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -34,8 +37,7 @@ class RequestErrorsTest {
   @BeforeAll
   static void start() {
     peer = FakePeer.start();
-    MeshApi mesh = failing(MeshApi.class, peer);
-    server = HttpServer.start(mesh, FakePeer.settings(0));
+    server = HttpServer.start(new FailingPeer(), FakePeer.settings(0));
   }
 
   @AfterAll
@@ -59,7 +61,7 @@ class RequestErrorsTest {
   void endsARequestWithStatus500(Error thrown) throws Exception {
     ERROR.set(thrown);
     assertInternal("health", "GET", "/v1/health", "application/json", "");
-    assertInternal("health", "GET", "/v1/ready", "application/json", "");
+    assertInternal("isReady", "GET", "/v1/ready", "application/json", "");
     assertInternal("report", "GET", "/v1/report", "application/json", "");
     String task = "{\"kind\":\"echo\"}";
     assertInternal("enqueue", "POST", "/v1/tasks", "application/json", task); // in a later stage
@@ -101,7 +103,41 @@ class RequestErrorsTest {
         HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Returns {@code target}, except that it and its tasks throw in {@link #failingMethod}. */
+  /** A peer whose {@link #failingMethod} throws. */
+  private static final class FailingPeer extends ServedPeer {
+    FailingPeer() {
+      super(null, new PeerId("failing"), peer.events(), null);
+    }
+
+    @Override
+    public Health health() {
+      return unlessFailing("health", peer.health());
+    }
+
+    @Override
+    public boolean isReady() {
+      return unlessFailing("isReady", true);
+    }
+
+    @Override
+    public CompletionStage<Report> report(Duration timeframe) {
+      return unlessFailing("report", peer).report(timeframe);
+    }
+
+    @Override
+    public Tasks tasks() {
+      return unlessFailing("tasks", failing(Tasks.class, peer.fakeTasks()));
+    }
+
+    private static <T> T unlessFailing(String method, T answer) {
+      if (method.equals(failingMethod)) {
+        throw ERROR.get();
+      }
+      return answer;
+    }
+  }
+
+  /** Returns {@code target}, except that it throws in {@link #failingMethod}. */
   private static <T> T failing(Class<T> type, T target) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -110,8 +146,6 @@ class RequestErrorsTest {
             (proxy, method, arguments) -> {
               if (method.getName().equals(failingMethod)) {
                 throw ERROR.get();
-              } else if (method.getName().equals("tasks")) {
-                return Optional.of(failing(Tasks.class, peer.fakeTasks()));
               }
               try {
                 return method.invoke(target, arguments);

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.alerts.Alert;
-import dev.mesh.alerts.Alerts;
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
 import dev.mesh.task.TaskCounts;
 import java.io.IOException;
@@ -30,9 +30,7 @@ class PrometheusRulesTest {
 
   private static final Alerts ALL =
       new Alerts(
-          Stream.of(Alert.Type.values()).map(it -> new Alert(it, "mail", "", "")).toList(),
-          0,
-          List.of());
+          Alert.TYPES.stream().map(it -> new Alert(it, "mail", "", "")).toList(), 0, List.of());
 
   private static String scrape(Prometheus prometheus, Alerts alerts) {
     TaskCounts.Kind kind =
@@ -72,16 +70,14 @@ class PrometheusRulesTest {
                       find("(?m)(?:^|[{,])(" + Pattern.quote(word) + ")\\W", series).isEmpty(),
                       "no series of %s has %s".formatted(expression, word)));
     }
-    assertEquals(
-        Stream.of(Alert.Type.values()).map(Alert.Type::text).toList(),
-        find("type=\"([^\"]+)\"", file));
+    assertEquals(Alert.TYPES, find("type=\"([^\"]+)\"", file));
   }
 
   @Test
   void anAlertThatIsOverLeavesTheScrape() {
     try (Prometheus prometheus = new Prometheus()) {
       assertTrue(scrape(prometheus, ALL).contains("mesh_alert_checked{type=\"backlog\"} 1.0"));
-      String later = scrape(prometheus, Alerts.unknown(Alert.Type.BACKLOG));
+      String later = scrape(prometheus, Alerts.unknown(Alert.BACKLOG));
       assertFalse(later.contains("mesh_alert{"));
       assertTrue(later.contains("mesh_alert_checked{type=\"backlog\"} 0.0"));
     }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.alerts.Alerts;
+import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
 import dev.mesh.task.TaskCounts;
 import java.time.Duration;

@@ -7,7 +7,6 @@ import dev.mesh.Mesh;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.http.HttpSettings;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.peer.EventsSetup;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.join.AdoptedSettings;
@@ -22,6 +21,7 @@ import dev.mesh.persistence.store.StoreSettings;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.security.Exposure;
 import dev.mesh.security.MutualTls;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.server.PeerServer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.UncheckedIOException;
@@ -86,7 +86,8 @@ public final class MeshNode implements AutoCloseable {
     this.store = store;
     this.server =
         new PeerServer(
-            store.store(), self, new MeshEvents(InstantSource.system()), settings.hooks());
+            new ServedPeer(
+                store.store(), self, new MeshEvents(InstantSource.system()), settings.hooks()));
   }
 
   /**
@@ -162,11 +163,11 @@ public final class MeshNode implements AutoCloseable {
 
   /** Returns the peer in the current actor system; empty while the system is being replaced. */
   public Optional<Mesh> mesh() {
-    return server.mesh();
+    return server.peer().mesh();
   }
 
-  MeshApi api() {
-    return server.api();
+  ServedPeer api() {
+    return server.peer();
   }
 
   /** Returns the address for clients, such as {@code http://127.0.0.1:7070}. */
@@ -202,7 +203,7 @@ public final class MeshNode implements AutoCloseable {
           org.apache.pekko.actor.ActorSystem.create(
               adopted.map(AdoptedSettings::system).orElse(SYSTEM),
               ActorSystemSetup.create(
-                  BootstrapSetup.create(own), new EventsSetup(server.events())));
+                  BootstrapSetup.create(own), new EventsSetup(server.peer().events())));
       system = Adapter.toTyped(classic);
     } catch (RuntimeException e) {
       throw NodeException.systemFailed(config, e);
@@ -217,7 +218,7 @@ public final class MeshNode implements AutoCloseable {
       system.terminate();
       throw e;
     }
-    server.serve(started);
+    server.peer().serve(started);
     return started;
   }
 
@@ -246,8 +247,8 @@ public final class MeshNode implements AutoCloseable {
       return;
     }
     LOG.info("Replacing the actor system: {}", why);
-    server.events().record(old.self(), new MeshEvent.SystemReplaced(why));
-    server.suspend("the actor system is being replaced: " + why);
+    server.peer().events().record(old.self(), new MeshEvent.SystemReplaced(why));
+    server.peer().suspend("the actor system is being replaced: " + why);
     try {
       SystemStop.terminate(old.system());
       startAgain();
@@ -340,7 +341,7 @@ public final class MeshNode implements AutoCloseable {
   }
 
   private void shutDown(boolean isOrderly) {
-    CompletableFuture<?> reported = server.stopRecording(isOrderly).toCompletableFuture();
+    CompletableFuture<?> reported = server.peer().stopRecording(isOrderly).toCompletableFuture();
     if (settings.hooks().beforeStop().isSet()) {
       reported.join(); // the hook may still use this peer
     }

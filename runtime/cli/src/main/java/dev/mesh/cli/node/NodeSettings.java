@@ -2,7 +2,7 @@ package dev.mesh.cli.node;
 
 import com.typesafe.config.Config;
 import dev.mesh.peer.settings.StopSettings;
-import dev.mesh.server.Hooks;
+import dev.mesh.served.Hooks;
 import java.time.Duration;
 
 /**

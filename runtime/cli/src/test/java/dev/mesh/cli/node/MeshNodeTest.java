@@ -9,12 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.client.operator.Done;
+import dev.mesh.client.operator.GroupInfo;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.Leaders;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.api.ConsensusApi;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
+import dev.mesh.operator.Operator;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.GroupId;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
 import java.io.IOException;
@@ -92,58 +96,59 @@ class MeshNodeTest {
     assertThatAnyPeerChangesGroups(nodes.get(2).api());
   }
 
-  private static void assertThatAnyPeerChangesGroups(MeshApi peer) {
-    ConsensusApi consensus = peer.consensus().orElseThrow();
+  private static void assertThatAnyPeerChangesGroups(ServedPeer peer) {
     await()
         .atMost(Duration.ofSeconds(90))
         .until(
             () ->
-                groups(consensus).stream()
+                groups(peer).stream()
                     .allMatch(
                         group ->
                             group.leader().isPresent()
-                                && group.progress().lag().orElse(1) == 0
-                                && group.members().stream()
-                                    .allMatch(ConsensusApi.Member::reachable)));
+                                && group.lag().orElse(1L) == 0
+                                && group.members().stream().allMatch(GroupInfo.Member::reachable)));
     // Retry, because the balancer also moves leaders and may act before this test does.
     await()
         .atMost(Duration.ofSeconds(90))
         .ignoreExceptions()
-        .untilAsserted(() -> movesALeaderAwayAndBack(peer, consensus));
+        .untilAsserted(() -> movesALeaderAwayAndBack(peer));
     CompletionException refusal =
         assertThrows(
             CompletionException.class,
-            () -> consensus.remove("nonsense", peer.health().peer()).toCompletableFuture().join());
+            () ->
+                peer.operate(it -> it.remove("nonsense", peer.health().peer()))
+                    .toCompletableFuture()
+                    .join());
     assertEquals(404, ((Problem) refusal.getCause()).status());
   }
 
-  private static void movesALeaderAwayAndBack(MeshApi peer, ConsensusApi consensus) {
-    ConsensusApi.Group group = groups(consensus).get(1);
+  private static void movesALeaderAwayAndBack(ServedPeer peer) {
+    GroupInfo group = groups(peer).get(1);
     String follower =
         group.members().stream()
-            .map(ConsensusApi.Member::id)
+            .map(GroupInfo.Member::id)
             .filter(member -> !member.equals(group.leader().orElseThrow()))
             .findFirst()
             .orElseThrow();
-    ConsensusApi.Change change =
-        consensus.transfer(group.id(), follower).toCompletableFuture().join();
+    Done.GroupChange change =
+        peer.operate(it -> it.transfer(group.group(), follower)).toCompletableFuture().join();
     assertEquals("leader", change.outcome());
     await()
         .pollInterval(Duration.ofMillis(10))
-        .until(() -> groups(consensus).get(1).leader(), Optional.of(follower)::equals);
+        .until(() -> groups(peer).get(1).leader(), Optional.of(follower)::equals);
     assertEquals(
-        List.of(new ConsensusApi.Pin(group.id(), follower, false)),
-        consensus.leaders().toCompletableFuture().join().pinned());
-    peer.optimize().orElseThrow().toCompletableFuture().join();
-    assertEquals(Optional.of(follower), groups(consensus).get(1).leader());
-    consensus.unpin(group.id()).toCompletableFuture().join();
+        List.of(new Leaders.Pin(group.group(), follower, false)),
+        peer.operate(it -> it.leaders()).toCompletableFuture().join().pinned());
+    peer.operate(Operator::optimize).toCompletableFuture().join();
+    assertEquals(Optional.of(follower), groups(peer).get(1).leader());
+    peer.operate(it -> it.unpin(group.group())).toCompletableFuture().join();
     TestNode.assertHas(
         "Raft group 1 moves from " + follower,
-        peer.optimize().orElseThrow().toCompletableFuture().join());
+        peer.operate(Operator::optimize).toCompletableFuture().join());
   }
 
-  private static List<ConsensusApi.Group> groups(ConsensusApi consensus) {
-    return consensus.groups().toCompletableFuture().join();
+  private static List<GroupInfo> groups(ServedPeer peer) {
+    return peer.operate(it -> it.groups()).toCompletableFuture().join();
   }
 
   @Test
@@ -197,10 +202,10 @@ class MeshNodeTest {
   }
 
   private static void awaitOk(MeshNode node) {
-    await().atMost(Duration.ofSeconds(90)).until(() -> health(node).mode() == PeerMode.NORMAL);
+    await().atMost(Duration.ofSeconds(90)).until(() -> node.api().mode() == PeerMode.NORMAL);
   }
 
-  private static MeshApi.Health health(MeshNode node) {
+  private static Health health(MeshNode node) {
     return node.api().health();
   }
 }

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
-import dev.mesh.server.Hook;
+import dev.mesh.served.Hook;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

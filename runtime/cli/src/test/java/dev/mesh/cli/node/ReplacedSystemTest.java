@@ -89,8 +89,6 @@ class ReplacedSystemTest {
   }
 
   private static void awaitOk(MeshNode node) {
-    await()
-        .atMost(Duration.ofSeconds(90))
-        .until(() -> node.api().health().mode() == PeerMode.NORMAL);
+    await().atMost(Duration.ofSeconds(90)).until(() -> node.api().mode() == PeerMode.NORMAL);
   }
 }

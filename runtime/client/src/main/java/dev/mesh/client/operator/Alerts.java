@@ -1,6 +1,6 @@
 package dev.mesh.client.operator;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.mesh.wire.Wire;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,14 +13,14 @@ import java.util.stream.Stream;
  * @param unchecked the types whose facts could not be read in time
  */
 public record Alerts(
-    @JsonProperty("alerts") List<Alert> listed,
-    @JsonProperty("moreAlerts") int more,
-    @JsonProperty("uncheckedAlerts") List<Alert.Type> unchecked) {
+    @Wire.Name("alerts") List<Alert> listed,
+    @Wire.Name("moreAlerts") int more,
+    @Wire.Name("uncheckedAlerts") List<String> unchecked) {
   public static final int MAX_OF_TYPE = 25;
   public static final Alerts NONE = new Alerts(List.of(), 0, List.of());
 
-  private static final Comparator<Alert.Type> WORST_FIRST =
-      Comparator.comparingInt(Alert.Type.ALL::indexOf);
+  private static final Comparator<String> WORST_FIRST =
+      Comparator.comparingInt(Alert.TYPES::indexOf);
 
   /** Lists the first alerts of one type, and counts the others. */
   public static Alerts first(List<Alert> all) {
@@ -28,7 +28,7 @@ public record Alerts(
     return new Alerts(List.copyOf(all.subList(0, listed)), all.size() - listed, List.of());
   }
 
-  public static Alerts unknown(Alert.Type... types) {
+  public static Alerts unknown(String... types) {
     return new Alerts(List.of(), 0, List.of(types));
   }
 

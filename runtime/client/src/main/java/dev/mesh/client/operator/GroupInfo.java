@@ -2,7 +2,6 @@ package dev.mesh.client.operator;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * A replication group. Only Raft has a leader, a term and a lag. Only pBFT has a primary, a view,
@@ -21,15 +20,15 @@ public record GroupInfo(
     Optional<String> name,
     String protocol,
     Optional<String> leader,
-    OptionalLong term,
+    Optional<Long> term,
     Optional<String> primary,
-    OptionalLong view,
-    OptionalLong viewChanges,
-    OptionalLong commit,
-    OptionalLong applied,
-    OptionalLong lag,
-    OptionalLong checkpoint,
-    OptionalLong tolerates,
+    Optional<Long> view,
+    Optional<Long> viewChanges,
+    Optional<Long> commit,
+    Optional<Long> applied,
+    Optional<Long> lag,
+    Optional<Long> checkpoint,
+    Optional<Long> tolerates,
     Optional<Boolean> hasQuorum,
     List<Member> members) {
   public static final String RAFT = "raft";
@@ -55,10 +54,10 @@ public record GroupInfo(
       boolean voter,
       boolean reachable,
       Optional<Boolean> faulty,
-      OptionalLong match,
-      OptionalLong applied,
-      OptionalLong lag,
-      OptionalLong lagMs,
+      Optional<Long> match,
+      Optional<Long> applied,
+      Optional<Long> lag,
+      Optional<Long> lagMs,
       Optional<Snapshot> snapshot) {}
 
   /** The progress of a snapshot; {@code percent} is an estimate. */

@@ -1,9 +1,9 @@
 package dev.mesh.client.operator;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.stream.Collectors;
 
 /**
@@ -25,7 +25,7 @@ public record PeerInfo(
     Optional<String> why,
     Optional<Double> latencyMs,
     List<String> capabilities,
-    SortedMap<String, Double> load,
+    Map<String, Double> load,
     Optional<Double> reputation,
     List<String> neighbours) {
   public static final String UP = "up";

@@ -1,9 +1,9 @@
 package dev.mesh.client.operator;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,9 +18,9 @@ import java.util.TreeMap;
  * @param commit the commit of that build
  */
 public record Status(
-    @JsonUnwrapped Findings findings,
+    @Wire.Flat Findings findings,
     Optional<ObjectNode> tasks,
-    @JsonUnwrapped Alerts alerts,
+    @Wire.Flat Alerts alerts,
     Optional<String> version,
     Optional<String> commit) {
 
@@ -48,7 +48,9 @@ public record Status(
           diagnosis.stopRisk().isEmpty(),
           diagnosis.stopRisk(),
           new TreeMap<>(diagnosis.shards())
-              .entrySet().stream().map(it -> Shards.of(it.getKey().value(), it.getValue())).toList());
+              .entrySet().stream()
+                  .map(it -> Shards.of(it.getKey().value(), it.getValue()))
+                  .toList());
     }
   }
 

@@ -5,26 +5,21 @@ import static dev.mesh.groups.calls.GroupChangeException.Reason.UNKNOWN;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.groups.link.PeerRefs;
-import dev.mesh.persistence.Failures;
-import dev.mesh.persistence.ReplicatedLogExtension;
-import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Shows operators the mesh's groups, and changes their members, from any peer. Changes are made as
  * asked, but the {@link ReplicaBalancer} later moves replicas to where the hash ring places them,
- * so a change of members that contradicts the ring does not last. A choice of leaders lasts. Stages
- * fail with {@link GroupChangeException}, or with {@link
- * dev.mesh.persistence.ReplicatedLogException} if no majority answers. Thread-safe.
+ * so a change of members that contradicts the ring does not last. Stages fail with {@link
+ * GroupChangeException}, or with {@link dev.mesh.persistence.ReplicatedLogException} if no majority
+ * answers. Thread-safe.
  */
 public final class GroupOperations {
   /** How long to wait for the status of a peer or replica. */
@@ -44,18 +39,7 @@ public final class GroupOperations {
     UNCHANGED
   }
 
-  /** A change that was made. */
-  public record Change(GroupId group, PeerId peer, Outcome outcome) {}
-
-  /**
-   * A transfer by hand that was made.
-   *
-   * @param pinFailure why the group was not pinned to the new leader; empty if it was
-   */
-  public record Transfer(Change change, Optional<String> pinFailure) {}
-
   private final Supplier<Directory> directory;
-  private final LeaderChoices choices;
   private final GroupInspector inspector;
   private final MembershipChanges changes;
 
@@ -65,8 +49,6 @@ public final class GroupOperations {
   public GroupOperations(
       ActorSystem<?> system, PeerRefs refs, GroupAdmin admin, Supplier<Directory> directory) {
     this.directory = directory;
-    this.choices =
-        new LeaderChoices(new DirectoryClient(ReplicatedLogExtension.get(system)), directory);
     this.inspector = new GroupInspector(system, refs, ANSWER_TIMEOUT);
     this.changes = new MembershipChanges(admin, system);
   }
@@ -76,69 +58,27 @@ public final class GroupOperations {
     return inspector.inspect(directory.get());
   }
 
-  /**
-   * Makes a registered peer a voter of a group.
-   *
-   * @param group the group's number, or the name that an application has given it
-   */
-  public CompletionStage<Change> add(String group, String peer) {
-    PeerId added = peerOf(peer);
-    if (!directory.get().peers().containsKey(added)) {
-      throw unknown(
-          "there is no peer '%s' in the mesh; there are %s"
-              .formatted(peer, directory.get().peers().keySet()));
-    }
-    return change(group, added, changes::add);
+  /** Makes a registered peer a voter of a group. */
+  public CompletionStage<Outcome> add(GroupId group, PeerId peer) {
+    return changes.add(group, peer);
   }
 
   /** Removes a member from a group. */
-  public CompletionStage<Change> remove(String group, String peer) {
-    return change(group, peerOf(peer), changes::remove);
-  }
-
-  /** Makes a voter the group's leader, and then pins the group to that voter. */
-  public CompletionStage<Transfer> transfer(String group, String peer) {
-    return moveLeader(group, peerOf(peer))
-        .thenCompose(
-            moved ->
-                choices
-                    .pin(moved.group(), Optional.of(moved.peer()))
-                    .handle(
-                        (done, failure) ->
-                            new Transfer(
-                                moved,
-                                Optional.ofNullable(failure)
-                                    .map(it -> Failures.unwrap(it).getMessage()))));
+  public CompletionStage<Outcome> remove(GroupId group, PeerId peer) {
+    return changes.remove(group, peer);
   }
 
   /** Makes a voter the group's leader, until the {@link ReplicaBalancer} chooses another. */
-  public CompletionStage<Change> moveLeader(String group, PeerId peer) {
-    return change(group, peer, changes::transfer);
+  public CompletionStage<Outcome> moveLeader(GroupId group, PeerId peer) {
+    return changes.transfer(group, peer);
   }
 
-  /** Leaves the choice of a group's leader to the mesh again, and returns the group. */
-  public CompletionStage<GroupId> unpin(String group) {
-    GroupId id = groupOf(group);
-    return choices.pin(id, Optional.empty()).thenApply(done -> id);
-  }
-
-  /** Prefers a zone for the leaders of all groups; without a zone, prefers none. */
-  public CompletionStage<Void> preferZone(Optional<String> zone) {
-    return choices.prefer(zone);
-  }
-
-  /** Returns the latest directory; without a majority, the one that this peer knows. */
-  public CompletionStage<Directory> latestDirectory() {
-    return choices.read();
-  }
-
-  private CompletionStage<Change> change(
-      String group, PeerId peer, BiFunction<GroupId, PeerId, CompletionStage<Outcome>> how) {
-    GroupId id = groupOf(group);
-    return how.apply(id, peer).thenApply(outcome -> new Change(id, peer, outcome));
-  }
-
-  private GroupId groupOf(String text) {
+  /**
+   * Returns the group with this number, or with this name that an application has given it.
+   *
+   * @throws GroupChangeException if there is no such group
+   */
+  public GroupId groupOf(String text) {
     Directory now = directory.get();
     return now.groups().keySet().stream()
         .filter(group -> Integer.toString(group.value()).equals(text))

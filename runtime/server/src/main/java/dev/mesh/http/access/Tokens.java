@@ -3,7 +3,6 @@ package dev.mesh.http.access;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -13,6 +12,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.served.ServedPeer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -66,7 +66,7 @@ public final class Tokens {
     }
   }
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private volatile Optional<Copy> latest = Optional.empty();
 
   /**
@@ -81,7 +81,7 @@ public final class Tokens {
   private boolean hasLastReadBegun = true;
   private long begunNanos = System.nanoTime() - READ_INTERVAL_NANOS;
 
-  public Tokens(MeshApi mesh) {
+  public Tokens(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -177,7 +177,7 @@ public final class Tokens {
     hasLastReadBegun = true;
     begunNanos = System.nanoTime();
     CompletionStage<Map<String, Caller>> callers =
-        mesh.health().mode() == PeerMode.NORMAL
+        mesh.mode() == PeerMode.NORMAL
             ? read(Consistency.LINEARIZABLE)
                 .thenApply(this::noteRevoked)
                 .exceptionallyCompose(failure -> readWithoutMajority())
@@ -230,7 +230,7 @@ public final class Tokens {
   }
 
   private Memory memory() {
-    return mesh.memory(NAMESPACE).orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.memory(NAMESPACE);
   }
 
   private static String hash(String token) {

@@ -2,6 +2,7 @@ package dev.mesh.http.api;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.Health;
 import dev.mesh.decision.DecisionException;
 import dev.mesh.lock.LockException;
 import dev.mesh.memory.MemoryException;
@@ -52,7 +53,7 @@ public final class Problem extends RuntimeException {
   }
 
   /** Returns the error for a request that needs the mesh while the peer is still starting. */
-  public static Problem starting(MeshApi.Health health) {
+  public static Problem starting(Health health) {
     return new Problem(
         UNAVAILABLE,
         "starting",

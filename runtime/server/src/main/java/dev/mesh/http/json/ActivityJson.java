@@ -3,7 +3,7 @@ package dev.mesh.http.json;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.api.MeshApi;
+import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.metrics.Backlog;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.activity.KindWorker;
@@ -15,12 +15,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** Chooses the kinds for an answer of {@code GET /v1/activity}, and writes that answer. */
 public final class ActivityJson {
-  private static final Set<String> PRESENT = Set.of("up", "suspect");
-
   private final Kind all;
   private final SortedMap<String, Kind> shown = new TreeMap<>();
   private final int moreKinds;
@@ -28,18 +25,14 @@ public final class ActivityJson {
   /** An idle ledger keeps the bids of peers that have gone, so the answer leaves these out. */
   private final Set<String> presentPeers;
 
-  public ActivityJson(TaskCounts counts, String prefix, List<MeshApi.Peer> peers) {
+  public ActivityJson(TaskCounts counts, String prefix, List<PeerInfo> peers) {
     List<Kind> wanted = counts.kinds().stream().filter(it -> it.name().startsWith(prefix)).toList();
     Backlog backlog =
         Backlog.of(new TaskCounts(wanted, counts.retention()), KindActivity.MAX_KINDS);
     backlog.busiest().forEach(kind -> shown.put(kind.name(), kind));
     all = Backlog.sum(counts.kinds());
     moreKinds = backlog.others().size();
-    presentPeers =
-        peers.stream()
-            .filter(peer -> PRESENT.contains(peer.liveness().status()))
-            .map(MeshApi.Peer::id)
-            .collect(Collectors.toSet());
+    presentPeers = PeerInfo.presentAmong(peers);
   }
 
   /** Returns the busiest kinds that have the prefix, in alphabetical order. */

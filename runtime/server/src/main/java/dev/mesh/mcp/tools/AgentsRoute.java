@@ -2,9 +2,6 @@ package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.MeshApi.NamespaceSearch;
-import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
@@ -14,6 +11,7 @@ import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.swarm.Reservations;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmKeys;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.calls.WorkLists;
 import java.util.List;
@@ -38,9 +36,9 @@ public final class AgentsRoute {
 
   private record State(String swarm, Roster roster, Reservations reservations) {}
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  public AgentsRoute(MeshApi mesh) {
+  public AgentsRoute(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -50,9 +48,7 @@ public final class AgentsRoute {
 
   private CompletionStage<Response> list(Call call) {
     String after = call.parameter("after").map(SwarmKeys::namespace).orElse("");
-    NamespaceSearch query =
-        new NamespaceSearch(PREFIX, Optional.empty(), after, SWARMS_PER_PAGE + 1);
-    return started(mesh.namespaces(query, Consistency.STALE))
+    return mesh.namespaces(PREFIX, Optional.empty(), after, SWARMS_PER_PAGE + 1, Consistency.STALE)
         .thenApply(names -> names.stream().map(it -> it.substring(PREFIX.length())).toList())
         .thenCompose(this::page)
         .thenApply(JsonResponses::ok);
@@ -85,7 +81,7 @@ public final class AgentsRoute {
             .collect(Collectors.toSet());
     return sessions.isEmpty()
         ? CompletableFuture.completedStage(new WorkLists.Held(Map.of(), false))
-        : started(mesh.workLists()).heldUnder(sessions);
+        : mesh.workLists().heldUnder(sessions);
   }
 
   private static ObjectNode write(List<State> states, WorkLists.Held held) {
@@ -110,9 +106,5 @@ public final class AgentsRoute {
   private static void write(TaskView task, ArrayNode tasks) {
     ObjectNode json = tasks.addObject().put("id", task.id()).put("kind", task.kind());
     task.progress().ifPresent(note -> json.put("progress", note));
-  }
-
-  private <T> T started(Optional<T> service) {
-    return service.orElseThrow(() -> Problem.starting(mesh.health()));
   }
 }

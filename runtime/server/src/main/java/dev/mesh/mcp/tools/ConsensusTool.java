@@ -34,7 +34,7 @@ final class ConsensusTool {
   private ConsensusTool() {}
 
   static CompletionStage<ObjectNode> call(ToolCall call) {
-    Decisions decisions = call.started(call.mesh.decisions());
+    Decisions decisions = call.mesh.decisions();
     Duration wait = call.waitTime();
     Optional<String> voter =
         call.arguments.has("vote") ? Optional.of(voter(call)) : Optional.empty();
@@ -156,7 +156,7 @@ final class ConsensusTool {
   }
 
   static CompletionStage<ObjectNode> pending(ToolCall call) {
-    Decisions decisions = call.started(call.mesh.decisions());
+    Decisions decisions = call.mesh.decisions();
     String voter = call.name();
     Duration wait = call.waitTime();
     return decisions

@@ -1,14 +1,14 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
-import dev.mesh.http.json.PeerJson;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -30,8 +30,7 @@ final class FaultTool {
   static CompletionStage<ObjectNode> call(ToolCall call) {
     String id = call.resolve(call.required("agentId", "reviewer"));
     boolean isFailover = call.text("strategy").equals(Optional.of("failover_recovery"));
-    Optional<MeshApi.Peer> peer =
-        call.mesh.peers().stream().filter(it -> it.id().equals(id)).findAny();
+    Optional<PeerInfo> peer = call.mesh.peers().stream().filter(it -> it.id().equals(id)).findAny();
     if (peer.isPresent()) {
       return forPeer(call, peer.get(), isFailover);
     }
@@ -40,7 +39,7 @@ final class FaultTool {
           .caller()
           .checkRole(call.agent.name().equals(Optional.of(id)) ? Role.WORK : Role.ADMIN);
     }
-    List<MeshApi.Peer> named =
+    List<PeerInfo> named =
         call.mesh.peers().stream().filter(it -> new PeerId(it.id()).name().equals(id)).toList();
     return call.swarm()
         .agents()
@@ -62,24 +61,24 @@ final class FaultTool {
             });
   }
 
-  private static MeshApi.Peer onlyOne(String name, List<MeshApi.Peer> peers) {
+  private static PeerInfo onlyOne(String name, List<PeerInfo> peers) {
     if (peers.size() > 1) {
       throw Problem.invalid(
           "more than one peer has the name '%s'; give one of the ids %s"
-              .formatted(name, peers.stream().map(MeshApi.Peer::id).toList()));
+              .formatted(name, peers.stream().map(PeerInfo::id).toList()));
     }
     return peers.get(0);
   }
 
   private static CompletionStage<ObjectNode> forPeer(
-      ToolCall call, MeshApi.Peer peer, boolean isFailover) {
-    ObjectNode json = PeerJson.write(peer).put("type", "peer");
+      ToolCall call, PeerInfo peer, boolean isFailover) {
+    ObjectNode json = Wire.write(peer).put("type", "peer");
     if (!isFailover) {
       return CompletableFuture.completedStage(json);
     }
     call.agent.caller().checkRole(Role.ADMIN);
-    return call.started(call.mesh.registry())
-        .drain(peer.id(), true)
+    return call.mesh
+        .operate(it -> it.drain(new PeerId(peer.id()), true))
         .thenApply(it -> json.put("done", it.message()));
   }
 
@@ -123,6 +122,6 @@ final class FaultTool {
         .formatted(
             name,
             roster.sessions().keySet(),
-            call.mesh.peers().stream().map(MeshApi.Peer::id).toList());
+            call.mesh.peers().stream().map(PeerInfo::id).toList());
   }
 }

@@ -27,7 +27,7 @@ final class MemoryTool {
     call.agent
         .caller()
         .checkNamespace(namespace, action.equals("store") || action.equals("delete"));
-    Memory memory = call.started(call.mesh.memory(namespace));
+    Memory memory = call.mesh.memory(namespace);
     return switch (action) {
       case "store" -> store(call, memory);
       case "retrieve" ->

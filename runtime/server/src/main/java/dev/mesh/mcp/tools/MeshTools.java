@@ -5,6 +5,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.EventJson;
 import dev.mesh.metrics.Metric;
+import dev.mesh.operator.Operator;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -61,7 +62,8 @@ final class MeshTools {
   }
 
   static CompletionStage<ObjectNode> optimize(ToolCall call) {
-    return call.started(call.mesh.optimize())
+    return call.mesh
+        .operate(Operator::optimize)
         .thenApply(
             changes -> {
               ObjectNode json = JsonResponses.object();

@@ -32,7 +32,7 @@ final class OutcomeTool {
 
   static CompletionStage<ObjectNode> call(ToolCall call) {
     TypedMemory<OutcomeCounts> memory =
-        TypedMemory.internal(call.started(call.mesh.memory(NAMESPACE)), OutcomeCounts.class);
+        TypedMemory.internal(call.mesh.memory(NAMESPACE), OutcomeCounts.class);
     String action = call.required("action", "analyze");
     if (action.equals("analyze") && call.text("operation").isEmpty()) {
       return list(memory.bytes(), call.text("after").orElse(""))
@@ -59,7 +59,8 @@ final class OutcomeTool {
   }
 
   private static CompletionStage<OutcomeCounts> countDecisions(ToolCall call) {
-    return call.started(call.mesh.decisions())
+    return call.mesh
+        .decisions()
         .list()
         .thenApply(
             all ->

@@ -1,6 +1,5 @@
 package dev.mesh.mcp.tools;
 
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.Locks;
@@ -16,6 +15,7 @@ import dev.mesh.protocols.swarm.Reservations;
 import dev.mesh.protocols.swarm.Reservations.Reservation;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmKeys;
+import dev.mesh.served.ServedPeer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -39,12 +39,11 @@ final class Swarm {
   private final TypedMemory<Roster> roster;
   private final TypedMemory<Reservations> reservations;
 
-  Swarm(String id, MeshApi mesh) {
+  Swarm(String id, ServedPeer mesh) {
     this.id = Roster.checkName("a swarm", id);
     this.clock = mesh::now;
-    this.memory =
-        mesh.memory(SwarmKeys.namespace(id)).orElseThrow(() -> Problem.starting(mesh.health()));
-    this.sessions = mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
+    this.memory = mesh.memory(SwarmKeys.namespace(id));
+    this.sessions = mesh.locks();
     this.roster = TypedMemory.internal(memory, Roster.class);
     this.reservations = TypedMemory.internal(memory, Reservations.class);
   }

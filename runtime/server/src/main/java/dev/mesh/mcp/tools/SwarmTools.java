@@ -1,13 +1,13 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.Status;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
-import dev.mesh.http.json.DiagnosisJson;
-import dev.mesh.http.json.PeerJson;
 import dev.mesh.protocols.swarm.Reservations;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
@@ -59,7 +59,7 @@ final class SwarmTools {
   static CompletionStage<ObjectNode> status(ToolCall call) {
     Swarm swarm = call.swarm();
     ObjectNode json = JsonResponses.object().put("swarmId", swarm.id()).put("topology", TOPOLOGY);
-    json.putArray("peers").addAll(call.mesh.peers().stream().map(PeerJson::write).toList());
+    json.set("peers", Wire.write(call.mesh.peers()));
     CompletionStage<ObjectNode> members =
         swarm
             .agents()
@@ -68,11 +68,13 @@ final class SwarmTools {
                 failure ->
                     JsonResponses.object()
                         .put("agentsUnknownBecause", Problem.of(failure).getMessage()));
-    return call.started(call.mesh.diagnose())
+    return call.mesh
+        .diagnose()
         .thenCombine(
             members,
             (diagnosis, known) ->
-                json.<ObjectNode>setAll(known).set("health", DiagnosisJson.write(diagnosis)));
+                json.<ObjectNode>setAll(known)
+                    .set("health", Wire.write(Status.Findings.of(diagnosis))));
   }
 
   private static ObjectNode write(Roster roster, Reservations reservations) {

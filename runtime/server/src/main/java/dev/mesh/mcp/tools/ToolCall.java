@@ -2,11 +2,11 @@ package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
@@ -34,19 +34,19 @@ final class ToolCall {
 
   private static final long RENEWAL_MILLIS = 3_000;
 
-  final MeshApi mesh;
+  final ServedPeer mesh;
   final Agent agent;
   final ObjectNode arguments;
   private Optional<CompletionStage<String>> session = Optional.empty();
 
-  ToolCall(MeshApi mesh, Agent agent, ObjectNode arguments) {
+  ToolCall(ServedPeer mesh, Agent agent, ObjectNode arguments) {
     this.mesh = mesh;
     this.agent = agent;
     this.arguments = arguments;
   }
 
   ClassicActorSystemProvider system() {
-    return mesh.system().orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.system();
   }
 
   /** Returns whether the agent can hold tasks. */
@@ -110,12 +110,7 @@ final class ToolCall {
   }
 
   Tasks tasks() {
-    return started(mesh.tasks());
-  }
-
-  /** Returns a service of the peer. Throws a {@link Problem} if the peer is still starting. */
-  <T> T started(Optional<T> service) {
-    return service.orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.tasks();
   }
 
   Optional<String> text(String argument) {

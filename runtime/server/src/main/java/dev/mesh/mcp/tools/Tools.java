@@ -4,10 +4,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.protocols.Spelling;
+import dev.mesh.served.ServedPeer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,10 +71,10 @@ public final class Tools {
 
   private final Config descriptions =
       ConfigFactory.parseResources(Tools.class, "/mcp-tools.conf").resolve();
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final Executor threads;
 
-  public Tools(MeshApi mesh, Executor threads) {
+  public Tools(ServedPeer mesh, Executor threads) {
     this.mesh = mesh;
     this.threads = threads;
   }

@@ -3,7 +3,7 @@ package dev.mesh.http.json;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.http.api.MeshApi;
+import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.activity.KindWorker;
 import dev.mesh.protocols.tasks.activity.Minute;
@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -32,10 +31,18 @@ class ActivityJsonTest {
     return new TaskCounts.Kind("k" + number, states, TaskCounts.Totals.NONE, Duration.ZERO, 0, 0);
   }
 
-  private static MeshApi.Peer peer(String id, String status) {
-    MeshApi.Liveness liveness = new MeshApi.Liveness(status, Optional.empty(), Optional.empty());
-    return new MeshApi.Peer(
-        id, "", "", liveness, List.of(), Map.of(), OptionalDouble.empty(), List.of());
+  private static PeerInfo peer(String id, String status) {
+    return new PeerInfo(
+        id,
+        "",
+        "",
+        status,
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        Map.of(),
+        Optional.empty(),
+        List.of());
   }
 
   @Test
