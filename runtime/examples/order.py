@@ -1,5 +1,6 @@
 """Two orders, one of them declined: PYTHONPATH=runtime/python python3 runtime/examples/order.py URL"""
 import sys
+
 import mesh
 
 worker = mesh.Worker(mesh.Client(sys.argv[1]))

@@ -1,5 +1,8 @@
 """Runs tasks of the kind "reverse": python3 worker.py http://127.0.0.1:7070"""
-import json, sys, time, urllib.request
+import json
+import sys
+import time
+import urllib.request
 
 
 def post(path, body):

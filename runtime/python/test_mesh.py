@@ -154,7 +154,7 @@ class Steps(Case):
 
     def test_what_cannot_work_fails_at_once(self):
         def on_own_thread(task):
-            thread = threading.Thread(target=lambda: self.assertRaises(BaseException, task.sleep, 1))
+            thread = threading.Thread(target=lambda: self.assertRaises(mesh._Left, task.sleep, 1))
             thread.start()
             thread.join()
 

@@ -1,6 +1,7 @@
 """Handles orders like the class OrderHandler: python3 orders.py BOOKS URL..."""
 import sys
 import time
+
 import mesh
 
 ANSWER_SECONDS = 0.01

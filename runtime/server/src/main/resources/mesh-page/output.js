@@ -3,6 +3,7 @@
 import { el } from './dom.js';
 
 /** Matches the sequences of ECMA-48: CSI with its parameters and last letter, OSC, and the short ones. */
+// eslint-disable-next-line no-control-regex
 const SEQUENCE = /\x1b(?:\[([0-?]*)[ -/]*([@-~]|$)|\][^\x07\x1b\n]*(?:\x07|\x1b\\)?|[ -/]*[0-~]?)/g;
 const COLOURS = ['grey', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'grey'];
 const HEADLINE_CHARS = 200;
