@@ -23,6 +23,7 @@ import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.ScheduleStatus;
 import dev.mesh.task.schedule.ScheduleStatus.Outcome;
 import dev.mesh.task.schedule.Schedules;
+import dev.mesh.task.schedule.ScheduleKind;
 import dev.mesh.task.schedule.rules.SteadyClock;
 import java.lang.reflect.Proxy;
 import java.net.URI;
@@ -239,6 +240,16 @@ class SchedulesTest {
     Memory memory = mesh.memory(Schedules.NAMESPACE);
     assertEquals(Optional.empty(), join(memory.get(old.due)));
     assertTrue(join(memory.get(old.foreign)).isPresent());
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  void theOldHandlerKeepsItsTaskOpenForTheTakeover() {
+    Tasks tasks = mesh.tasks();
+    tasks.handle("old-" + ScheduleKind.NAME, new ScheduleKind(tasks, schedules));
+    join(tasks.enqueue(Task.of("old-schedule").id("link")));
+    await().atMost(TIMEOUT).until(() -> join(tasks.get("link")).status() == TaskStatus.RUNNING);
+    assertEquals(TaskStatus.CANCELLED, join(tasks.cancel("link")).status());
   }
 
   private static List<Outcome> outcomesOf(String name) {
