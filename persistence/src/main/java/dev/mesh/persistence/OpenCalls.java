@@ -1,5 +1,6 @@
 package dev.mesh.persistence;
 
+import dev.mesh.protocols.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -326,6 +327,16 @@ public final class OpenCalls implements Extension {
     Call<Void> paused = open(unanswered);
     schedule(pause.toMillis(), () -> paused.complete(null));
     return paused.thenComposeAsync(elapsed -> next.get(), system.dispatcher());
+  }
+
+  /** Begins a {@link Repeat} with a fixed pause. Give it a bound. */
+  public Repeat repeat(Duration pause) {
+    return repeat(new Backoff(pause, pause));
+  }
+
+  /** Begins a {@link Repeat} with growing pauses. Give it a bound. */
+  public Repeat repeat(Backoff pauses) {
+    return new Repeat(this, pauses, made -> true);
   }
 
   /** Runs an action after a pause, unless the actor system ends first. */

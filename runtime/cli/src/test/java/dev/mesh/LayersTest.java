@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -16,6 +17,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.mesh.libraries.PekkoInternals;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
@@ -149,6 +151,26 @@ class LayersTest {
     }
     jars.values().removeIf(it -> it.size() == 1);
     assertEquals(Map.of(), jars);
+  }
+
+  /** Scala's private[remote] and its like leave no trace that Java's compiler would heed. */
+  @ArchTest
+  static void aPeerChecksAllInternalsOfPekkoThatItCalls(JavaClasses classes) {
+    Set<String> called = new TreeSet<>();
+    for (JavaClass type : classes) {
+      for (JavaMethodCall call : type.getMethodCallsFromSelf()) {
+        String owner = call.getTargetOwner().getName().replace("org.apache.pekko.", "");
+        if (owner.matches("remote\\..*|cluster\\.Internal.*|actor\\.\\w*Cell|.*\\.internal\\..*")
+            && !owner.matches(
+                ".*\\.(UniqueAddress|SSLEngineProvider|\\w*QuarantinedEvent)|io\\..*")) {
+          called.add(
+              "%s#%s:%s"
+                  .formatted(
+                      owner, call.getName(), call.getTarget().getRawReturnType().getSimpleName()));
+        }
+      }
+    }
+    assertEquals(new TreeSet<>(PekkoInternals.USED), called);
   }
 
   @ArchTest

@@ -162,25 +162,10 @@ final class JournalClient {
   }
 
   private <T> CompletionStage<T> retry(Supplier<CompletionStage<T>> call) {
-    long deadlineNanos = System.nanoTime() + settings.retryTimeout().toNanos();
-    return attempt(call, deadlineNanos, 1);
-  }
-
-  private <T> CompletionStage<T> attempt(
-      Supplier<CompletionStage<T>> call, long deadlineNanos, int number) {
-    return call.get()
-        .exceptionallyCompose(
-            failure -> {
-              Duration pause = BACKOFF.after(number);
-              if (!isRetryable(failure)
-                  || System.nanoTime() + pause.toNanos() - deadlineNanos > 0) {
-                return CompletableFuture.failedStage(failure);
-              }
-              return calls.after(
-                  pause,
-                  (why, uncertain) -> failure,
-                  () -> attempt(call, deadlineNanos, number + 1));
-            });
+    return calls
+        .repeat(BACKOFF)
+        .within(settings.retryTimeout())
+        .whileFailing(JournalClient::isRetryable, call);
   }
 
   /**

@@ -55,6 +55,7 @@ public final class Libraries {
             jackson("jackson-core", new com.fasterxml.jackson.core.json.PackageVersion()),
             jackson("jackson-databind", new com.fasterxml.jackson.databind.cfg.PackageVersion())));
     checkNetty(netty(NETTY_CLASSES));
+    PekkoInternals.check(PekkoInternals.USED);
   }
 
   /**

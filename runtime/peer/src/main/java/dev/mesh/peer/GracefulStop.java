@@ -169,17 +169,11 @@ public final class GracefulStop {
 
   /** Completes when a condition holds, the grace period has ended, or waiting is of no use. */
   private CompletionStage<Void> await(BooleanSupplier condition) {
-    CompletableFuture<Void> done = milestone();
-    check(condition, done);
-    return done;
-  }
-
-  private void check(BooleanSupplier condition, CompletableFuture<Void> done) {
-    if (condition.getAsBoolean() || graceEnded.isDone() || !canStoreResults()) {
-      done.complete(null);
-    } else {
-      calls.runAfter(CHECK_INTERVAL, () -> check(condition, done));
-    }
+    return calls
+        .repeat(CHECK_INTERVAL)
+        .unless(() -> graceEnded.isDone() || !canStoreResults())
+        .until(condition)
+        .thenAccept(holds -> {});
   }
 
   private boolean canStoreResults() {

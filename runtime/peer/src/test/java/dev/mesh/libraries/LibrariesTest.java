@@ -42,4 +42,22 @@ class LibrariesTest {
     String message = assertThrows(IllegalStateException.class, check).getMessage();
     assertTrue(message.contains(expected), message);
   }
+
+  @Test
+  void namesTheInternalsThatPekkoLacks() {
+    List<String> wanted =
+        List.of(
+            "actor.Cell#props:Props",
+            "actor.Cell#props:String",
+            "actor.Cell#gone:int",
+            "actor.Gone#props:Props");
+    String message =
+        assertThrows(IllegalStateException.class, () -> PekkoInternals.check(wanted)).getMessage();
+    assertTrue(
+        message.contains(
+            "Pekko %s, which lacks %s;"
+                .formatted(
+                    org.apache.pekko.Version.current(), String.join(", ", wanted.subList(1, 4)))),
+        message);
+  }
 }

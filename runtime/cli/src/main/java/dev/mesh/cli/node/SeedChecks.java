@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -29,10 +30,7 @@ record SeedChecks(ActorSystem<?> system, String seed) {
    * connections, and may be lost or slow.
    */
   CompletionStage<List<Check>> run() {
-    return ask()
-        .exceptionallyCompose(silence -> ask())
-        .exceptionallyCompose(silence -> ask())
-        .thenCompose(first -> ask());
+    return insist(3, this::ask).thenCompose(first -> ask());
   }
 
   CompletionStage<List<Check>> runOrReportSilence() {
@@ -47,11 +45,17 @@ record SeedChecks(ActorSystem<?> system, String seed) {
   /** Returns whether the seed answers as a peer of this mesh with another protocol version. */
   CompletionStage<Boolean> isOtherRelease() {
     String meshName = system.settings().config().getString("mesh.name");
-    return probe()
-        .exceptionallyCompose(silence -> probe())
+    return insist(2, this::probe)
         .thenApply(
             it -> it.meshName().equals(meshName) && it.protocolVersion() != Hello.PROTOCOL_VERSION)
         .exceptionally(silence -> false);
+  }
+
+  private <T> CompletionStage<T> insist(int attempts, Supplier<CompletionStage<T>> call) {
+    return OpenCalls.get(system)
+        .repeat(Duration.ZERO)
+        .atMost(attempts)
+        .whileFailing(silence -> true, call);
   }
 
   private CompletionStage<Probed> probe() {

@@ -76,33 +76,25 @@ final class MembershipChanges {
   }
 
   private CompletionStage<Outcome> promote(GroupId group, PeerId peer) {
-    return promote(group, peer, System.nanoTime() + catchUpTimeout.toNanos());
+    return calls
+        .repeat(catchUpInterval)
+        .within(catchUpTimeout)
+        .until(
+            outcome -> outcome == Outcome.VOTER,
+            () -> admin.status(group).thenCompose(status -> promote(status, peer)));
   }
 
-  private CompletionStage<Outcome> promote(GroupId group, PeerId peer, long deadlineNanos) {
-    return admin
-        .status(group)
-        .thenCompose(
-            status -> {
-              Membership members = status.members();
-              if (status.isCaughtUp(peer) && status.configuration().committed()) {
-                Membership next =
-                    new Membership(with(members.voters(), peer), without(members.learners(), peer));
-                return admin.reconfigure(group, next).thenApply(index -> Outcome.VOTER);
-              } else if (!members.isMember(peer)) {
-                throw conflict(
-                    "another change has removed %s from %s again"
-                        .formatted(peer, group.describe()));
-              } else if (System.nanoTime() > deadlineNanos) {
-                return completed(Outcome.LEARNER);
-              }
-              return calls.after(
-                  catchUpInterval,
-                  (why, uncertain) ->
-                      conflict(
-                          "%s; %s remains a learner in %s".formatted(why, peer, group.describe())),
-                  () -> promote(group, peer, deadlineNanos));
-            });
+  private CompletionStage<Outcome> promote(GroupStatus status, PeerId peer) {
+    Membership members = status.members();
+    if (status.isCaughtUp(peer) && status.configuration().committed()) {
+      Membership next =
+          new Membership(with(members.voters(), peer), without(members.learners(), peer));
+      return admin.reconfigure(status.group(), next).thenApply(index -> Outcome.VOTER);
+    } else if (!members.isMember(peer)) {
+      throw conflict(
+          "another change has removed %s from %s again".formatted(peer, status.group().describe()));
+    }
+    return completed(Outcome.LEARNER);
   }
 
   CompletionStage<Outcome> remove(GroupId group, PeerId peer) {

@@ -42,28 +42,19 @@ record NamespacePlacement(
     Directory known = directory.get();
     return known.isFounded()
         ? CompletableFuture.completedStage(groupOf(namespace, known))
-        : readDirectory(System.nanoTime() + timeout.toNanos())
-            .thenApply(it -> groupOf(namespace, it));
+        : calls
+            .repeat(POLL_INTERVAL)
+            .within(timeout)
+            .until(Directory::isFounded, () -> DirectoryClient.latest(log))
+            .thenApply(it -> groupOf(namespace, founded(it)));
   }
 
-  private CompletionStage<Directory> readDirectory(long deadlineNanos) {
-    return DirectoryClient.latest(log)
-        .thenCompose(
-            latest -> {
-              if (latest.isFounded()) {
-                return CompletableFuture.completedStage(latest);
-              } else if (System.nanoTime() - deadlineNanos > 0) {
-                throw unavailable("the mesh is still being founded");
-              }
-              return calls.after(
-                  POLL_INTERVAL,
-                  (why, uncertain) -> unavailable(why),
-                  () -> readDirectory(deadlineNanos));
-            });
-  }
-
-  private static ReplicatedLogException unavailable(String why) {
-    return new ReplicatedLogException(
-        ReplicatedLogException.Reason.UNAVAILABLE, why + "; nothing was done, so try again later");
+  private static Directory founded(Directory latest) {
+    if (!latest.isFounded()) {
+      throw new ReplicatedLogException(
+          ReplicatedLogException.Reason.UNAVAILABLE,
+          "the mesh is still being founded; nothing was done, so try again later");
+    }
+    return latest;
   }
 }

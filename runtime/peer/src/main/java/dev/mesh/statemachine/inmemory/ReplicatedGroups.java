@@ -3,8 +3,8 @@ package dev.mesh.statemachine.inmemory;
 import static dev.mesh.statemachine.inmemory.OldFailures.underBothNames;
 
 import dev.mesh.groups.link.EventLoop;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.Repeat;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
@@ -84,11 +84,11 @@ public final class ReplicatedGroups {
   }
 
   private CompletionStage<Replicated> open(String name) {
-    long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    return retry(() -> create(name), deadlineNanos)
+    Repeat repeat = calls.repeat(RETRY_INTERVAL).within(timeout);
+    return retry(repeat, () -> create(name))
         .thenCompose(
             group ->
-                retry(() -> logs.log().readIndex(group), deadlineNanos)
+                retry(repeat, () -> logs.log().readIndex(group))
                     .thenCombine(
                         EventLoop.of(system),
                         (index, loop) ->
@@ -97,7 +97,7 @@ public final class ReplicatedGroups {
 
   /** Waits until a new group has elected its leader. */
   CompletionStage<GroupId> awaitAnswer(GroupId group) {
-    return retry(() -> logs.log().readIndex(group), System.nanoTime() + timeout.toNanos())
+    return retry(calls.repeat(RETRY_INTERVAL).within(timeout), () -> logs.log().readIndex(group))
         .thenApply(index -> group);
   }
 
@@ -134,17 +134,7 @@ public final class ReplicatedGroups {
   }
 
   /** Repeats a call that fails because its group does not answer yet. */
-  private <T> CompletionStage<T> retry(Supplier<CompletionStage<T>> call, long deadlineNanos) {
-    return call.get()
-        .exceptionallyCompose(
-            failure -> {
-              boolean over = System.nanoTime() + RETRY_INTERVAL.toNanos() - deadlineNanos > 0;
-              return over || !(Failures.unwrap(failure) instanceof ReplicatedLogException)
-                  ? CompletableFuture.failedStage(failure)
-                  : calls.after(
-                      RETRY_INTERVAL,
-                      (why, uncertain) -> failure,
-                      () -> retry(call, deadlineNanos));
-            });
+  private static <T> CompletionStage<T> retry(Repeat repeat, Supplier<CompletionStage<T>> call) {
+    return repeat.whileFailing(ReplicatedLogException.class::isInstance, call);
   }
 }
