@@ -1,6 +1,7 @@
 package dev.mesh.cli.node;
 
 import static dev.mesh.cli.node.TestNode.assertHas;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -19,7 +20,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
+import org.apache.pekko.cluster.typed.Leave;
 import org.apache.pekko.cluster.typed.SingletonActor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -115,6 +119,21 @@ class RefusedJoinTest {
       why = e.getMessage();
     }
     assertHas("pekko.cluster.sharding.number-of-shards", why);
+  }
+
+  /** Without its checkers, a member sends no settings of sharding, as if it lacked the module. */
+  @Test
+  void aMemberWithoutShardingIsNotRefused() {
+    String plain =
+        """
+        pekko.cluster.configuration-compatibility-check.checkers {
+          pekko-cluster-sharding = "", pekko-cluster-sharding-hash-extractor = ""
+        }
+        """;
+    Cluster member = Cluster.get(system("shop", seedNodes("shop") + plain));
+    await().until(() -> member.selfMember().status().equals(MemberStatus.up()));
+    member.manager().tell(Leave.create(member.selfMember().address()));
+    await().until(member::isTerminated);
   }
 
   private static String seedNodes(String system) {

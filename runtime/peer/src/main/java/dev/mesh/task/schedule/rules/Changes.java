@@ -71,7 +71,7 @@ public final class Changes {
     if (entry.paused() == paused) {
       return List.of();
     }
-    Cursor cursor = entry.cursor().moveTo(entry.definition().times().after(now), now);
+    Cursor cursor = entry.cursor().moveTo(entry.times().after(now), now);
     return paused
         ? List.of(new Event.Paused(name, true))
         : List.of(new Event.Paused(name, false), new Event.Moved(name, cursor));
