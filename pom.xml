@@ -336,6 +336,7 @@
                 <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
+                <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
                 <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>

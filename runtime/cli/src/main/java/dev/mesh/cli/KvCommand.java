@@ -1,24 +1,21 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
+import dev.mesh.client.RemoteMemory;
 import dev.mesh.persistence.Failures;
+import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.io.IOException;
-import java.net.http.HttpResponse;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -67,14 +64,15 @@ final class KvCommand implements Runnable {
               description = "Write the value to a file instead.")
           Path out,
       @Parameters(paramLabel = "KEY", description = KEY) String key) {
-    HttpResponse<byte[]> response =
-        mesh.client().read(memory.path(key) + (stale ? "?consistency=stale" : ""));
+    RemoteMemory.Entry entry =
+        memory.open(mesh, stale).get(key).orElseThrow(() -> memory.notFound(key));
+    byte[] value = entry.value().toArray();
     if (mesh.json()) {
-      mesh.console().print(json(key, response));
+      mesh.console().print(stale ? Wire.write(entry).put("stale", true) : Wire.write(entry));
     } else if (out != null) {
-      writeFile(out, response.body());
+      writeFile(out, value);
     } else {
-      mesh.console().printData(text(response.body()).orElseThrow(() -> notText(key)));
+      mesh.console().printData(JsonFields.utf8(value).orElseThrow(() -> notText(key)));
     }
   }
 
@@ -93,7 +91,8 @@ final class KvCommand implements Runnable {
       @Mixin KvWriteOptions memory,
       @Parameters(paramLabel = "KEY", description = KEY) String key,
       @Parameters(paramLabel = "VALUE", description = VALUE) String value) {
-    write(mesh, memory.writePath(key), Map.of(), value);
+    mesh.printUnlessJson(
+        Long.toString(memory.open(mesh).write(key, content(value), memory.lifetime())));
   }
 
   @Command(
@@ -110,9 +109,8 @@ final class KvCommand implements Runnable {
                   "The expected version, as printed by 'get --json' or by a write. 'absent' means that the key must not exist.")
           String expected,
       @Parameters(paramLabel = "VALUE", description = VALUE) String value) {
-    Map<String, String> condition =
-        expected.equals(ABSENT) ? Map.of("If-None-Match", "*") : ifMatch(expected);
-    write(mesh, memory.writePath(key), condition, value);
+    RemoteMemory.Options options = memory.lifetime().ifVersion(versionOrAbsent(expected));
+    mesh.printUnlessJson(Long.toString(memory.open(mesh).write(key, content(value), options)));
   }
 
   @Command(
@@ -125,9 +123,7 @@ final class KvCommand implements Runnable {
       @Parameters(paramLabel = "KEY", description = KEY) String key,
       @Parameters(paramLabel = "N", defaultValue = "1", description = "A whole number (1).")
           long delta) {
-    JsonNode sum =
-        mesh.client().writeForJson("PUT", memory.path(key) + "?add=" + delta, new byte[0]);
-    mesh.print(sum, sum.path("value").asText());
+    mesh.printUnlessJson(Long.toString(memory.open(mesh).add(key, delta).value()));
   }
 
   @Command(
@@ -147,31 +143,27 @@ final class KvCommand implements Runnable {
           Map<String, String> values,
       @Option(names = "--delete", paramLabel = "KEY", description = "Delete a key.")
           List<String> deletions) {
-    ObjectNode json = Console.MAPPER.createObjectNode();
-    if (comparisons != null) {
-      comparisons.forEach(
-          (key, version) ->
-              json.withArray("compare")
-                  .addObject()
-                  .put("key", key)
-                  .put("version", version.equals(ABSENT) ? 0 : parseVersion(version)));
+    RemoteMemory.Transaction all = RemoteMemory.Transaction.empty();
+    for (Map.Entry<String, String> it : entries(comparisons)) {
+      all = all.ifVersion(it.getKey(), versionOrAbsent(it.getValue()));
     }
-    if (values != null) {
-      values.forEach(
-          (key, value) -> json.withArray("write").addObject().put("key", key).put("value", value));
+    for (Map.Entry<String, String> it : entries(values)) {
+      all = all.put(it.getKey(), it.getValue().getBytes(StandardCharsets.UTF_8));
     }
-    if (deletions != null) {
-      deletions.forEach(
-          key -> json.withArray("write").addObject().put("key", key).put("delete", true));
+    for (String key : deletions == null ? List.<String>of() : deletions) {
+      all = all.delete(key);
     }
-    JsonNode answer =
-        mesh.client()
-            .writeForJson(
-                "POST", memory.path(), content(json.isEmpty() ? STANDARD_INPUT : json.toString()));
+    Map<String, Long> versions =
+        all.equals(RemoteMemory.Transaction.empty())
+            ? memory.open(mesh).commit(content(STANDARD_INPUT))
+            : memory.open(mesh).commit(all);
     Table table = new Table("key", "version");
-    answer.path("versions").forEachEntry((key, version) -> table.row(key, version.asText()));
-    mesh.print(
-        answer, answer.path("versions").isEmpty() ? "committed" : String.join("\n", table.lines()));
+    versions.forEach(table::row);
+    mesh.printUnlessJson(versions.isEmpty() ? "committed" : String.join("\n", table.lines()));
+  }
+
+  private static Set<Map.Entry<String, String>> entries(Map<String, String> option) {
+    return option == null ? Set.of() : option.entrySet();
   }
 
   @Command(name = "delete", mixinStandardHelpOptions = true, description = "Delete a key.")
@@ -184,8 +176,10 @@ final class KvCommand implements Runnable {
               description = "Delete the key only if it has this version.")
           String expected,
       @Parameters(paramLabel = "KEY", description = KEY) String key) {
-    Map<String, String> condition = expected == null ? Map.of() : ifMatch(expected);
-    mesh.client().write("DELETE", memory.path(key), condition, new byte[0]);
+    RemoteMemory opened = memory.open(mesh);
+    if (!(expected == null ? opened.delete(key) : opened.delete(key, parseVersion(expected)))) {
+      throw memory.notFound(key);
+    }
     mesh.print(
         Console.MAPPER.createObjectNode().put("key", key).put("deleted", true), "deleted " + key);
   }
@@ -196,25 +190,10 @@ final class KvCommand implements Runnable {
       description =
           "Print how full the namespace's Raft group is. It may store other" + " namespaces, too.")
   void usage(@Mixin ClientOptions mesh, @Mixin KvOptions memory) {
-    JsonNode usage = mesh.client().get(memory.path() + "?usage=true");
+    RemoteMemory.Usage usage = memory.open(mesh).usage();
     Table table = new Table("Raft group", "keys", "of", "bytes", "of");
-    table.row(
-        usage.path("group").asText(),
-        usage.path("keys").asText(),
-        usage.path("maxKeys").asText(),
-        usage.path("bytes").asText(),
-        usage.path("maxBytes").asText());
-    mesh.print(usage, String.join("\n", table.lines()));
-  }
-
-  private static void write(
-      ClientOptions mesh, String path, Map<String, String> condition, String value) {
-    long version = version(mesh.client().write("PUT", path, condition, content(value)));
-    mesh.print(Console.MAPPER.createObjectNode().put("version", version), Long.toString(version));
-  }
-
-  private static Map<String, String> ifMatch(String version) {
-    return Map.of("If-Match", "\"" + parseVersion(version) + "\"");
+    table.row(usage.group(), usage.keys(), usage.maxKeys(), usage.bytes(), usage.maxBytes());
+    mesh.printUnlessJson(String.join("\n", table.lines()));
   }
 
   private static byte[] content(String value) {
@@ -238,31 +217,8 @@ final class KvCommand implements Runnable {
     }
   }
 
-  private static ObjectNode json(String key, HttpResponse<byte[]> response) {
-    ObjectNode json =
-        Console.MAPPER.createObjectNode().put("key", key).put("version", version(response));
-    response.headers().firstValue("Mesh-Expires").ifPresent(time -> json.put("expires", time));
-    text(response.body())
-        .ifPresentOrElse(
-            text -> json.put("value", text),
-            () -> json.put("valueBase64", Base64.getEncoder().encodeToString(response.body())));
-    response.headers().firstValue("Mesh-Stale").ifPresent(stale -> json.put("stale", true));
-    return json;
-  }
-
-  /** Returns the value as text; empty if it is not UTF-8. */
-  private static Optional<String> text(byte[] value) {
-    try {
-      return Optional.of(
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString());
-    } catch (CharacterCodingException e) {
-      return Optional.empty();
-    }
-  }
-
-  /** Reads the version from the {@code ETag} header of a response. */
-  private static long version(HttpResponse<byte[]> response) {
-    return parseVersion(response.headers().firstValue("ETag").orElse("").replace("\"", ""));
+  private static long versionOrAbsent(String text) {
+    return text.equals(ABSENT) ? RemoteMemory.ABSENT : parseVersion(text);
   }
 
   private static long parseVersion(String text) {

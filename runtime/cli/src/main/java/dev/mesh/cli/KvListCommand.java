@@ -1,12 +1,11 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Table;
-import dev.mesh.cli.client.TaskText;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMemory;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.JsonFields;
+import java.time.Instant;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,7 +17,6 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     description = "List entries, ordered by key.")
 final class KvListCommand implements Runnable {
-  private static final int PAGE_SIZE = 500;
   private static final int SHOWN_CHARS = 60;
 
   @Mixin private ClientOptions mesh;
@@ -36,46 +34,22 @@ final class KvListCommand implements Runnable {
 
   @Override
   public void run() {
-    Console console = mesh.console();
-    MeshClient client = mesh.client();
     Table table = new Table("key", "version", "expires", "value");
-    String after = "";
-    do {
-      JsonNode page = client.get(query(after));
-      for (JsonNode entry : page.path("entries")) {
-        if (mesh.json()) {
-          console.print(entry);
-        } else {
-          table.row(
-              entry.path("key").asText(),
-              entry.path("version").asText(),
-              TaskText.orDash(entry.path("expires")),
-              shorten(entry));
-        }
-      }
-      after = page.path("after").asText();
-    } while (!after.isEmpty());
+    memory.open(mesh, stale).entries(prefix).forEach(it -> addRow(table, it));
+    table.lines().forEach(mesh::printUnlessJson);
+  }
+
+  private void addRow(Table table, RemoteMemory.Entry entry) {
     if (!mesh.json()) {
-      table.lines().forEach(console::print);
+      String expires = entry.expires().map(Instant::toString).orElse("-");
+      table.row(entry.key(), entry.version(), expires, shorten(entry.value()));
     }
   }
 
-  private String query(String after) {
-    return memory.path()
-        + "?limit="
-        + PAGE_SIZE
-        + "&prefix="
-        + Urls.encode(prefix)
-        + (after.isEmpty() ? "" : "&after=" + Urls.encode(after))
-        + (stale ? "&consistency=stale" : "");
-  }
-
-  /** Returns the beginning of an entry's value, or the value's size if the value is not text. */
-  static String shorten(JsonNode entry) {
-    if (!entry.has("value")) {
-      return "(" + entry.path("valueBase64").asText().length() * 3 / 4 + " bytes)";
-    }
-    String text = entry.path("value").asText();
-    return text.length() <= SHOWN_CHARS ? text : text.substring(0, SHOWN_CHARS) + "...";
+  /** Returns the beginning of a value, or the value's size if the value is not text. */
+  static String shorten(Bytes value) {
+    return JsonFields.utf8(value.toArray())
+        .map(text -> text.length() <= SHOWN_CHARS ? text : text.substring(0, SHOWN_CHARS) + "...")
+        .orElse("(" + value.length() + " bytes)");
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.cli;
 
 import dev.mesh.cli.client.CliException;
-import dev.mesh.client.Urls;
+import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.RemoteMemory;
 import picocli.CommandLine.Option;
 
 /** The option {@code --namespace}, which the {@code mesh kv} commands share. */
@@ -15,16 +17,17 @@ class KvOptions {
       description = "Namespace of the key. Default: 'default'.")
   private String namespace;
 
-  /** Returns the URL path of the namespace. */
-  final String path() {
-    return "/v1/memory/" + Urls.encode(namespace);
+  /** Opens the namespace. With {@code --json}, it prints each answer that is JSON. */
+  final RemoteMemory open(ClientOptions mesh, boolean isStale) {
+    return new RemoteMemory(mesh.client(), namespace, isStale, mesh::printIfJson);
   }
 
-  /** Returns the URL path of the key. */
-  final String path(String key) {
-    if (key.isEmpty()) {
-      throw CliException.wrongUsage("the key is empty; give it a name");
-    }
-    return path() + "/" + Urls.encode(key);
+  final RemoteMemory open(ClientOptions mesh) {
+    return open(mesh, false);
+  }
+
+  final CliException notFound(String key) {
+    return new CliException(
+        ExitCode.FAILED, "key '%s' is not in namespace '%s'".formatted(key, namespace));
   }
 }

@@ -3,8 +3,8 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.client.EventStream;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.wire.MemoryJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -31,17 +31,18 @@ final class KvWatchCommand implements Runnable {
 
   @Override
   public void run() {
-    String path = memory.path() + "?watch=true&prefix=" + Urls.encode(prefix);
-    new EventStream(mesh.client(), path, this::print).follow(mesh.console()::report);
+    memory.open(mesh).events(prefix, this::print).follow(mesh.console()::report);
   }
 
   private void print(String event, ObjectNode data) {
-    String key = data.path("key").asText();
+    MemoryJson.Change it = Reply.of(data, MemoryJson.Change.class).value();
     String text =
-        data.has("version")
-            ? "%s %s %s %s"
-                .formatted(event, key, data.path("version").asText(), KvListCommand.shorten(data))
-            : (event + " " + key).strip();
+        it.value()
+            .map(
+                value ->
+                    "%s %s %s %s"
+                        .formatted(event, it.key(), it.version(), KvListCommand.shorten(value)))
+            .orElse((event + " " + it.key()).strip());
     mesh.print(Console.MAPPER.createObjectNode().put("event", event).setAll(data), text);
   }
 }

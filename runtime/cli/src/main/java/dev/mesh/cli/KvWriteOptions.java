@@ -1,9 +1,9 @@
 package dev.mesh.cli;
 
 import dev.mesh.cli.client.DurationConverter;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMemory;
 import java.time.Duration;
-import java.util.StringJoiner;
+import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /**
@@ -16,24 +16,16 @@ final class KvWriteOptions extends KvOptions {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description = "Delete the entry after this time.")
-  private Duration ttl;
+  private Optional<Duration> ttl = Optional.empty();
 
   @Option(
       names = "--session",
       paramLabel = "ID",
       description =
           "Delete the entry when this session ends. 'mesh lock' passes its session in MESH_SESSION.")
-  private String session;
+  private Optional<String> session = Optional.empty();
 
-  /** Returns the URL path and query for writing the key. */
-  String writePath(String key) {
-    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
-    if (ttl != null) {
-      query.add("ttl=" + ttl);
-    }
-    if (session != null) {
-      query.add("session=" + Urls.encode(session));
-    }
-    return path(key) + query;
+  RemoteMemory.Options lifetime() {
+    return new RemoteMemory.Options(Optional.empty(), ttl, session);
   }
 }

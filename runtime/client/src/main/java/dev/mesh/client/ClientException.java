@@ -2,6 +2,8 @@ package dev.mesh.client;
 
 import dev.mesh.protocols.MeshException;
 import java.util.Optional;
+import java.util.function.Supplier;
+import org.apiguardian.api.API;
 
 /** A request to the mesh has failed. The message says what is wrong and what to do. */
 public final class ClientException extends MeshException {
@@ -54,6 +56,20 @@ public final class ClientException extends MeshException {
    */
   public Optional<String> code() {
     return Optional.of(code).filter(it -> !it.isEmpty());
+  }
+
+  /** Returns the result of a call; empty if a peer refuses the call with this {@link #code}. */
+  @API(status = API.Status.INTERNAL)
+  public static <T> Optional<T> unless(String code, Supplier<T> call) {
+    try {
+      return Optional.of(call.get());
+    } catch (ClientException e) {
+      // A route that does not exist has the code of a missing thing, but another reason.
+      if (!e.code.equals(code) || (code.equals("not-found") && e.reason != Reason.NOT_FOUND)) {
+        throw e;
+      }
+      return Optional.empty();
+    }
   }
 
   static ClientException interrupted() {

@@ -2,7 +2,7 @@ package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.MemoryChange.Kind;
-import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.MemoryJson;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
@@ -20,22 +20,14 @@ final class MemoryWatch implements WatchThread.Source<MemoryChange> {
   /** Whether the listener has got only a part of a listing. */
   private boolean isListing;
 
-  private MemoryWatch(MeshClient client, String path, Optional<Long> since) {
+  MemoryWatch(MeshClient client, String path, Optional<Long> since) {
     this.client = client;
     this.path = path;
     this.since = since;
   }
 
-  static Watch start(
-      MeshClient client,
-      String namespace,
-      String prefix,
-      Optional<Long> since,
-      Consumer<MemoryChange> listener) {
-    String path =
-        "/v1/memory/%s?watch=true&prefix=%s".formatted(Urls.encode(namespace), Urls.encode(prefix));
-    return WatchThread.start(
-        namespace + "/" + prefix, new MemoryWatch(client, path, since), RECONNECT_PAUSE, listener);
+  Watch start(String subject, Consumer<MemoryChange> listener) {
+    return WatchThread.start(subject, this, RECONNECT_PAUSE, listener);
   }
 
   @Override
@@ -57,16 +49,11 @@ final class MemoryWatch implements WatchThread.Source<MemoryChange> {
   }
 
   private static MemoryChange change(String event, JsonNode data) {
+    MemoryJson.Change it = Reply.of(data, MemoryJson.Change.class).value();
     return new MemoryChange(
         Kind.valueOf(event.toUpperCase(Locale.ROOT)),
-        data.path("key").asText(),
-        TaskAnswers.text(data, "revision").map(Long::valueOf),
-        TaskAnswers.bytes(data, "value")
-            .map(
-                value ->
-                    new MemoryChange.Entry(
-                        Bytes.wrap(value),
-                        data.path("version").asLong(),
-                        TaskAnswers.time(data, "expires"))));
+        it.key(),
+        it.revision(),
+        it.value().map(value -> new MemoryChange.Entry(value, it.version(), it.expires())));
   }
 }

@@ -194,40 +194,28 @@ public record RemoteMesh(MeshClient client) {
 
   // ---- the shared memory
 
+  /** Returns a namespace of the shared memory, which exists as soon as something is in it. */
+  public RemoteMemory memory(String namespace) {
+    return new RemoteMemory(client, namespace, false, answer -> {});
+  }
+
   /** Reads a value of the shared memory, linearizably. */
   public Optional<byte[]> get(String namespace, String key) {
-    try {
-      return Optional.of(client.read(path(namespace, key)).body());
-    } catch (ClientException e) {
-      // After a wrong path in the address, the mesh may miss another key than this one.
-      String noSuchKey = "key '%s' is not in namespace '%s'".formatted(key, namespace);
-      boolean isOtherKey = e.getMessage().startsWith("key '") && !e.getMessage().equals(noSuchKey);
-      if (e.reason() != Reason.NOT_FOUND || isOtherKey) {
-        throw e;
-      }
-      return Optional.empty();
-    }
+    return memory(namespace).get(key).map(it -> it.value().toArray());
   }
 
   /** Writes a value at most once, and returns its version. */
   public long put(String namespace, String key, byte[] value) {
-    return client.writeForJson("PUT", path(namespace, key), value).path("version").asLong();
+    return memory(namespace).put(key, value);
   }
 
-  /**
-   * Passes the existing entries with this prefix to the listener, and then their changes. Quick
-   * changes of one key are merged. The listener runs on the watch's own thread.
-   */
+  /** Watches the keys with a prefix, see {@link RemoteMemory#watch(String, Consumer)}. */
   public Watch watch(String namespace, String prefix, Consumer<MemoryChange> listener) {
-    return MemoryWatch.start(client, namespace, prefix, Optional.empty(), listener);
+    return memory(namespace).watch(prefix, listener);
   }
 
   /** Passes the changes after a {@linkplain MemoryChange#revision revision} to the listener. */
   public Watch watch(String namespace, String prefix, long since, Consumer<MemoryChange> listener) {
-    return MemoryWatch.start(client, namespace, prefix, Optional.of(since), listener);
-  }
-
-  private static String path(String namespace, String key) {
-    return "/v1/memory/" + Urls.encode(namespace) + "/" + Urls.encode(key);
+    return memory(namespace).watch(prefix, since, listener);
   }
 }

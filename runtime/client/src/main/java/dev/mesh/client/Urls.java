@@ -33,7 +33,10 @@ public final class Urls {
 
   private static URI ofPeer(URI address) {
     boolean isHttp = String.valueOf(address.getScheme()).matches("(?i)https?");
+    // Below the memory's route, any path would be taken for a key.
+    boolean isInMemory = String.valueOf(address.getRawPath()).matches(".*/v1/memory(/.*)?");
     if (!isHttp
+        || isInMemory
         || address.getHost() == null
         || address.getRawQuery() != null
         || address.getRawFragment() != null) {

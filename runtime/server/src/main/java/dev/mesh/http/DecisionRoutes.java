@@ -6,17 +6,16 @@ import dev.mesh.decision.Decisions;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
-import dev.mesh.http.json.DecisionJson;
+import dev.mesh.http.json.DecisionForms;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.protocols.decision.Decision;
-import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.DecisionJson;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /** The routes below {@code /v1/decisions}: propose, vote, and wait for the outcome. */
@@ -34,7 +33,7 @@ final class DecisionRoutes {
     return List.of(
         Route.post(
             "/v1/decisions",
-            call -> answer(201, decisions().propose(DecisionJson.parse(call.json(), mesh.now())))),
+            call -> answer(201, decisions().propose(DecisionForms.parse(call.json(), mesh.now())))),
         Route.get("/v1/decisions", this::list).taking("voter"),
         Route.get("/v1/decisions/{id}", this::await).taking("wait"),
         Route.post(
@@ -43,7 +42,7 @@ final class DecisionRoutes {
   }
 
   private static CompletionStage<Response> answer(int status, CompletionStage<Decision> decision) {
-    return decision.thenApply(it -> JsonResponses.json(status, DecisionJson.write(it)));
+    return decision.thenApply(it -> JsonResponses.json(status, DecisionForms.write(it)));
   }
 
   private Decisions decisions() {
@@ -51,13 +50,11 @@ final class DecisionRoutes {
   }
 
   private CompletionStage<Decision> vote(String id, Caller caller, JsonNode json) {
-    Json.refuseUnknownFields("a vote", json, Set.of("voter", "approve"));
-    boolean approve =
-        JsonFields.flag(json, "approve").orElseThrow(() -> Problem.missing("approve", "true"));
+    DecisionJson.Vote vote = Wire.parse("a vote", json, DecisionJson.Vote.class);
     return caller
-        .actingAs(JsonFields.text(json, "voter"))
-        .map(voter -> decisions().vote(id, voter, approve))
-        .orElseGet(() -> decisions().vote(id, approve));
+        .actingAs(vote.voter())
+        .map(voter -> decisions().vote(id, voter, vote.approve()))
+        .orElseGet(() -> decisions().vote(id, vote.approve()));
   }
 
   private CompletionStage<Response> await(Call call) {
@@ -69,7 +66,7 @@ final class DecisionRoutes {
     return call.parameter("voter")
         .map(decisions()::awaitingVoteOf)
         .orElseGet(decisions()::list)
-        .thenApply(all -> all.stream().map(DecisionJson::write).toList())
+        .thenApply(all -> all.stream().map(DecisionForms::write).toList())
         .thenApply(all -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(all)));
   }
 }

@@ -1,28 +1,24 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.lock.Locks;
-import dev.mesh.protocols.locks.Claim;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.LockJson;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 
 /**
  * The routes below {@code /v1/sessions} and {@code /v1/locks}: a program opens a session, renews
@@ -40,134 +36,88 @@ final class LockRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.post("/v1/sessions", answer(201, (locks, call) -> open(locks, call.json()))),
-        Route.put(
-            "/v1/sessions/{id}",
-            answer(
-                200,
-                (locks, call) ->
-                    locks.renew(call.path("id")).thenApply(done -> session(call.path("id"))))),
-        Route.delete(
-            "/v1/sessions/{id}",
-            answer(
-                200,
-                (locks, call) ->
-                    locks.close(call.path("id")).thenApply(done -> session(call.path("id"))))),
-        Route.get(
-            "/v1/locks", answer(200, (locks, call) -> locks.list().thenApply(LockRoutes::write))),
-        Route.get("/v1/locks/{name}", answer(200, (locks, call) -> find(locks, call.path("name")))),
-        Route.post(
-            "/v1/locks/{name}",
-            answer(200, (locks, call) -> acquire(locks, call.path("name"), call.json()))),
-        Route.delete("/v1/locks/{name}", answer(200, LockRoutes::release))
+        Route.post("/v1/sessions", call -> answer(201, call, open(running(), call.json()))),
+        Route.put("/v1/sessions/{id}", call -> session(call, running().renew(call.path("id")))),
+        Route.delete("/v1/sessions/{id}", call -> session(call, running().close(call.path("id")))),
+        Route.get("/v1/locks", this::list),
+        Route.get("/v1/locks/{name}", this::find),
+        Route.post("/v1/locks/{name}", call -> answer(200, call, acquire(running(), call))),
+        Route.delete("/v1/locks/{name}", call -> answer(200, call, release(running(), call)))
             .taking("session", "token"));
   }
 
-  private CompletionStage<JsonNode> open(Locks locks, JsonNode json) {
+  private static CompletionStage<LockJson.Session> open(Locks locks, JsonNode json) {
     if (!json.isObject() && !json.isMissingNode() && !json.isNull()) {
       throw Problem.invalid(
           "a session is an object like {\"timeout\":\"20s\"}, not " + JsonFields.brief(json));
     }
-    Json.refuseUnknownFields("a session", json, Set.of("timeout", "owner"));
-    Duration timeout = JsonFields.duration(json, "timeout").orElse(locks.defaultTimeout());
-    return locks
-        .open(JsonFields.text(json, "owner").orElse(""), timeout)
-        .thenApply(id -> session(id).put("timeout", timeout.toString()));
+    LockJson.Open open = Wire.parse("a session", json, LockJson.Open.class);
+    Duration timeout = open.timeout().orElse(locks.defaultTimeout());
+    return locks.open(open.owner(), timeout).thenApply(id -> new LockJson.Session(id, timeout));
   }
 
-  private static ObjectNode session(String id) {
-    return JsonNodeFactory.instance.objectNode().put("id", id);
+  private static CompletionStage<Response> session(Call call, CompletionStage<Void> done) {
+    return answer(
+        200, call, done.thenApply(it -> new LockJson.Session(call.path("id"), Duration.ZERO)));
   }
 
-  private CompletionStage<JsonNode> acquire(Locks locks, String name, JsonNode json) {
-    Json.refuseUnknownFields("a lock", json, Set.of("session", "mode", "permits", "wait"));
+  private CompletionStage<LockJson.Grant> acquire(Locks locks, Call call) {
+    String name = call.path("name");
+    LockJson.Acquire asked = Wire.parse("a lock", call.json(), LockJson.Acquire.class);
     return locks
         .acquire(
-            JsonFields.text(json, "session").orElseThrow(LockRoutes::noSession),
+            asked.session().orElseThrow(LockRoutes::noSession),
             name,
-            permits(json),
-            Json.waitOf(JsonFields.text(json, "wait"), settings.maxWait()).orElse(Duration.ZERO))
-        .thenApply(
-            token -> JsonNodeFactory.instance.objectNode().put("name", name).put("token", token));
+            permits(asked.share()),
+            Collections.min(List.of(asked.maxWait(), settings.maxWait())))
+        .thenApply(token -> new LockJson.Grant(name, token));
   }
 
-  private static CompletionStage<JsonNode> find(Locks locks, String name) {
+  private CompletionStage<Response> list(Call call) {
+    return running()
+        .list()
+        .thenApply(all -> Wire.write(all.stream().map(LockJson.Lock::of).toList()))
+        .thenApply(json -> JsonResponses.ok(call.caller().hideSessions(json)));
+  }
+
+  private CompletionStage<Response> find(Call call) {
+    String name = call.path("name");
     LockView free = new LockView(name, Permits.EXCLUSIVE.all(), List.of(), List.of(), Map.of());
-    return locks.find(name).thenApply(found -> write(found.orElse(free)));
+    return answer(
+        200, call, running().find(name).thenApply(it -> LockJson.Lock.of(it.orElse(free))));
   }
 
   private static Problem noSession() {
     return Problem.invalid("'session' is missing; POST /v1/sessions opens one");
   }
 
-  private static Permits permits(JsonNode json) {
-    Optional<Integer> permits = JsonFields.integer(json, "permits");
-    String mode = JsonFields.text(json, "mode").orElse("exclusive");
-    Permits ofMode =
-        switch (mode) {
-          case "exclusive" -> Permits.EXCLUSIVE;
-          case "shared" -> Permits.ONE_READER;
-          default ->
-              throw Problem.invalid(
-                  "'mode' must be exclusive or shared, not \"%s\"".formatted(mode));
-        };
+  private static Permits permits(LockJson.Share share) {
+    boolean isShared = share.mode().equals(Optional.of(LockJson.Mode.SHARED));
     try {
-      return permits.map(Permits::oneOf).orElse(ofMode);
+      return share
+          .permits()
+          .map(Permits::oneOf)
+          .orElse(isShared ? Permits.ONE_READER : Permits.EXCLUSIVE);
     } catch (IllegalArgumentException e) {
       throw Problem.invalid("'permits' is " + e.getMessage());
     }
   }
 
-  private static CompletionStage<JsonNode> release(Locks locks, Call call) {
+  private static CompletionStage<LockJson.Grant> release(Locks locks, Call call) {
     String name = call.path("name");
     String session = call.parameter("session").orElseThrow(LockRoutes::noSession);
     return locks
         .release(session, name, call.number("token", 0, Long.MAX_VALUE).orElse(0L))
-        .thenApply(done -> JsonNodeFactory.instance.objectNode().put("name", name));
+        .thenApply(done -> new LockJson.Grant(name, 0));
   }
 
-  private Route.Handler answer(
-      int status, BiFunction<Locks, Call, CompletionStage<? extends JsonNode>> action) {
-    return call ->
-        action
-            .apply(running(), call)
-            .thenApply(json -> JsonResponses.json(status, call.caller().hideSessions(json)));
+  private static CompletionStage<Response> answer(
+      int status, Call call, CompletionStage<? extends Record> answer) {
+    return answer.thenApply(
+        it -> JsonResponses.json(status, call.caller().hideSessions(Wire.write(it))));
   }
 
   private Locks running() {
     return mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
-  }
-
-  private static ArrayNode write(List<LockView> locks) {
-    ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    locks.forEach(lock -> json.add(write(lock)));
-    return json;
-  }
-
-  private static ObjectNode write(LockView lock) {
-    ObjectNode json = JsonResponses.object().put("name", lock.name());
-    if (!Permits.isForReaders(lock.permits())) {
-      json.put("permits", lock.permits());
-    }
-    ArrayNode holders = json.putArray("holders");
-    lock.holders().forEach(it -> write(it, lock, holders.addObject()).put("token", it.token()));
-    ArrayNode waiting = json.putArray("waiting");
-    lock.waiting().forEach(it -> write(it, lock, waiting.addObject()));
-    if (lock.moreHolders() > 0) {
-      json.put("moreHolders", lock.moreHolders());
-    }
-    if (lock.moreWaiting() > 0) {
-      json.put("moreWaiting", lock.moreWaiting());
-    }
-    return json;
-  }
-
-  private static ObjectNode write(Claim claim, LockView lock, ObjectNode json) {
-    if (Permits.isForReaders(lock.permits())) {
-      json.put("mode", claim.permits() == 1 ? "shared" : "exclusive");
-    }
-    return json.put("session", claim.session())
-        .put("owner", lock.owners().get(claim.session()))
-        .put("since", Instant.ofEpochMilli(claim.at()).toString());
   }
 }

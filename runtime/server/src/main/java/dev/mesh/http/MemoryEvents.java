@@ -5,10 +5,11 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Outlet;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
-import dev.mesh.http.json.MemoryJson;
+import dev.mesh.http.json.MemoryForms;
 import dev.mesh.memory.Change;
 import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
+import dev.mesh.wire.Wire;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
@@ -46,7 +47,7 @@ final class MemoryEvents {
         ServerSentEvents.event(
             change.kind().name().toLowerCase(Locale.ROOT),
             change.revision().map(String::valueOf),
-            caller.hideSessions(MemoryJson.write(change))));
+            caller.hideSessions(Wire.write(MemoryForms.change(change)))));
     return ServerSentEvents.room(out).thenApply(room -> true);
   }
 

@@ -1,12 +1,13 @@
 package dev.mesh.http;
 
+import dev.mesh.client.RemoteMemory;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.MeshApi.NamespaceSearch;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
-import dev.mesh.http.json.MemoryJson;
+import dev.mesh.http.json.MemoryForms;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.memory.Consistency;
@@ -17,6 +18,8 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.Failures;
+import dev.mesh.wire.MemoryJson;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,6 +45,9 @@ final class MemoryRoutes {
   private static final int NAMESPACES_PER_PAGE = 100;
 
   private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
+
+  /** A page of names, and the name to list after if there are more. */
+  private record Namespaces(List<String> namespaces, Optional<String> after) {}
 
   private final MeshApi mesh;
 
@@ -76,9 +82,19 @@ final class MemoryRoutes {
             NAMESPACES_PER_PAGE + 1);
     return mesh.namespaces(query, consistency)
         .orElseThrow(() -> Problem.starting(mesh.health()))
-        .thenApply(
-            names -> JsonResponses.ok(MemoryJson.writeNamespaces(names, NAMESPACES_PER_PAGE)))
+        .thenApply(names -> ok(firstPage(names)))
         .thenApply(page -> JsonResponses.markStale(consistency == Consistency.STALE, page));
+  }
+
+  private static Namespaces firstPage(List<String> names) {
+    return names.size() > NAMESPACES_PER_PAGE
+        ? new Namespaces(
+            names.subList(0, NAMESPACES_PER_PAGE), Optional.of(names.get(NAMESPACES_PER_PAGE - 1)))
+        : new Namespaces(names, Optional.empty());
+  }
+
+  private static Response ok(Record answer) {
+    return JsonResponses.ok(Wire.write(answer));
   }
 
   private Route.Handler reading(BiFunction<Memory, Call, CompletionStage<Response>> action) {
@@ -114,7 +130,13 @@ final class MemoryRoutes {
     Optional<Long> since = call.parameter("since").map(MemoryRoutes::revision);
     boolean isWatch = call.flag("watch").orElse(false);
     if (call.flag("usage").orElse(false)) {
-      return memory.usage().thenApply(usage -> JsonResponses.ok(MemoryJson.write(usage)));
+      return memory
+          .usage()
+          .thenApply(
+              it ->
+                  ok(
+                      new RemoteMemory.Usage(
+                          it.group(), it.keys(), it.maxKeys(), it.bytes(), it.maxBytes())));
     }
     return isWatch ? watch(memory, call, since) : list(memory, call, page);
   }
@@ -152,7 +174,8 @@ final class MemoryRoutes {
             listing ->
                 JsonResponses.markStale(
                     page.consistency() == Consistency.STALE,
-                    JsonResponses.ok(call.caller().hideSessions(MemoryJson.write(listing)))));
+                    JsonResponses.ok(
+                        call.caller().hideSessions(Wire.write(MemoryForms.listing(listing))))));
   }
 
   private CompletionStage<Response> watch(Memory memory, Call call, Optional<Long> asked) {
@@ -179,22 +202,23 @@ final class MemoryRoutes {
       }
       return memory
           .add(key, delta.get())
-          .thenApply(sum -> withEtag(JsonResponses.ok(MemoryJson.write(sum)), sum.version()));
+          .thenApply(
+              sum ->
+                  withEtag(
+                      ok(new RemoteMemory.Counter(sum.version(), sum.value())), sum.version()));
     }
     byte[] value = call.body();
     CompletionStage<Long> written =
         mustExist(call)
             ? memory.replace(key, value, how).thenApply(it -> it.orElseThrow(() -> absent(key)))
             : memory.write(key, value, how);
-    return written.thenApply(
-        version ->
-            withEtag(JsonResponses.ok(JsonResponses.object().put("version", version)), version));
+    return written.thenApply(version -> withEtag(ok(new MemoryJson.Written(version)), version));
   }
 
   private CompletionStage<Response> commit(Memory memory, Call call) {
     return memory
-        .commit(MemoryJson.readTransaction(call.json()))
-        .thenApply(versions -> JsonResponses.ok(MemoryJson.writeVersions(versions)));
+        .commit(MemoryForms.transaction(call.json()))
+        .thenApply(versions -> ok(new MemoryJson.Committed(versions)));
   }
 
   private CompletionStage<Response> delete(Memory memory, Call call) {

@@ -6,7 +6,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.LineSplitter;
-import dev.mesh.http.json.DecisionJson;
+import dev.mesh.http.json.DecisionForms;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Target;
 import dev.mesh.mcp.MirroredHeaders;
@@ -30,7 +30,7 @@ public final class HttpFuzzer {
     try {
       switch (data.consumeInt(0, 5)) {
         case 0 -> TaskJson.parse(object(data, TASK_FIELDS).put("kind", "echo"), Instant.now());
-        case 1 -> DecisionJson.parse(object(data, OTHER_FIELDS).put("body", "b"), Instant.now());
+        case 1 -> DecisionForms.parse(object(data, OTHER_FIELDS).put("body", "b"), Instant.now());
         case 2 -> MirroredHeaders.of(Json.readTree(data.consumeRemainingAsBytes()));
         case 3 -> new LineSplitter(16).feed(data.consumeRemainingAsBytes());
         case 4 ->

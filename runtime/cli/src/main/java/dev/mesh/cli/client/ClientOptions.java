@@ -76,6 +76,20 @@ public final class ClientOptions {
     console().print(json, object, text);
   }
 
+  /** Prints a peer's answer if {@code --json} is given. */
+  public void printIfJson(JsonNode answer) {
+    if (json) {
+      console().print(answer);
+    }
+  }
+
+  /** Prints a text unless {@code --json} is given. */
+  public void printUnlessJson(String text) {
+    if (!json) {
+      console().print(text);
+    }
+  }
+
   /** Returns a client that fails at once if no peer can answer. */
   public MeshClient client() {
     return client(Duration.ZERO);

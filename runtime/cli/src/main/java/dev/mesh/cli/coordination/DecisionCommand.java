@@ -1,19 +1,24 @@
 package dev.mesh.cli.coordination;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteDecisions;
+import dev.mesh.client.Reply;
 import dev.mesh.persistence.Durations;
 import dev.mesh.protocols.Plural;
+import dev.mesh.protocols.decision.Decision.Status;
+import dev.mesh.wire.DecisionJson.Decision;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Collections;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.BiConsumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -55,24 +60,24 @@ public final class DecisionCommand implements Callable<Integer> {
     if (voter != null) {
       throw CliException.wrongUsage("--voter selects among all decisions; leave out the id");
     }
-    JsonNode decision = wait == null ? mesh.client().get(path(id)) : awaitOutcome();
-    mesh.print(decision, details(decision));
-    if (wait == null || status(decision).equals("approved")) {
+    Reply<Decision> decision = await(wait == null ? Duration.ZERO : wait);
+    mesh.print(decision.json(), details(decision.value()));
+    Status status = decision.value().status();
+    if (wait == null || status == Status.APPROVED) {
       return ExitCode.DONE;
     }
-    return status(decision).equals("open") ? ExitCode.TIMED_OUT : ExitCode.FAILED;
+    return status == Status.OPEN ? ExitCode.TIMED_OUT : ExitCode.FAILED;
   }
 
-  private JsonNode awaitOutcome() {
-    MeshClient client = mesh.client(wait);
+  private Reply<Decision> await(Duration time) {
+    RemoteDecisions decisions = new RemoteDecisions(mesh.client(time));
     long startNanos = System.nanoTime();
-    Duration rest = wait;
-    JsonNode decision;
+    Duration rest = time;
+    Reply<Decision> decision;
     do {
-      Duration next = Durations.min(rest, LONGEST_REQUEST);
-      decision = client.get(path(id) + "?wait=" + next, next);
-      rest = wait.minusNanos(System.nanoTime() - startNanos);
-    } while (status(decision).equals("open") && !rest.isNegative());
+      decision = decisions.await(id, Durations.min(rest, LONGEST_REQUEST));
+      rest = time.minusNanos(System.nanoTime() - startNanos);
+    } while (decision.value().status() == Status.OPEN && !rest.isNegative());
     return decision;
   }
 
@@ -80,50 +85,37 @@ public final class DecisionCommand implements Callable<Integer> {
     if (wait != null) {
       throw CliException.wrongUsage("--wait needs the id of a decision");
     }
-    String query = voter == null ? "" : "?voter=" + Urls.encode(voter);
-    JsonNode all = mesh.client().get("/v1/decisions" + query);
     Table table = new Table("decision", "type", "proposed", "status");
-    all.forEach(
-        it ->
-            table.row(
-                it.path("id").asText(),
-                it.path("type").asText("-"),
-                it.path("proposed").asText(),
-                summary(it)));
-    mesh.print(all, String.join("\n", table.lines()));
+    ArrayNode json = Console.MAPPER.createArrayNode();
+    for (Reply<Decision> reply :
+        new RemoteDecisions(mesh.client()).list(Optional.ofNullable(voter))) {
+      Decision it = reply.value();
+      table.row(it.id(), it.type().orElse("-"), it.proposed(), summary(it));
+      json.add(reply.json());
+    }
+    mesh.print(json, String.join("\n", table.lines()));
   }
 
-  static String path(String id) {
-    return "/v1/decisions/" + Urls.encode(id);
-  }
-
-  private static String status(JsonNode decision) {
-    return decision.path("status").asText();
-  }
-
-  static String summary(JsonNode decision) {
-    JsonNode votes = decision.path("votes");
-    long yes = votes.valueStream().filter(JsonNode::asBoolean).count();
+  static String summary(Decision decision) {
     return "%s: %d yes, %d no, of %s"
         .formatted(
-            status(decision),
-            yes,
-            votes.size() - yes,
-            Plural.of(decision.path("voters").size(), "voter"));
+            decision.status().name().toLowerCase(Locale.ROOT),
+            Collections.frequency(decision.votes().values(), true),
+            Collections.frequency(decision.votes().values(), false),
+            Plural.of(decision.voters().size(), "voter"));
   }
 
-  private static String details(JsonNode decision) {
-    List<String> lines = new ArrayList<>(List.of(summary(decision)));
-    for (String field : List.of("type", "body", "threshold", "deadline", "delivery", "note")) {
-      if (decision.has(field)) {
-        lines.add("%-9s  %s".formatted(field, decision.path(field).asText()));
-      }
-    }
-    decision
-        .path("votes")
-        .forEachEntry(
-            (voter, approves) ->
-                lines.add("%-9s  %s".formatted(approves.asBoolean() ? "yes" : "no", voter)));
-    return String.join("\n", lines);
+  private static String details(Decision decision) {
+    StringBuilder text = new StringBuilder(summary(decision));
+    BiConsumer<String, Object> line =
+        (name, value) -> text.append("\n%-9s  %s".formatted(name, value));
+    decision.type().ifPresent(it -> line.accept("type", it));
+    line.accept("body", decision.body());
+    line.accept("threshold", decision.threshold());
+    line.accept("deadline", decision.deadline());
+    decision.delivery().ifPresent(it -> line.accept("delivery", it));
+    decision.note().ifPresent(it -> line.accept("note", it));
+    decision.votes().forEach((name, approves) -> line.accept(approves ? "yes" : "no", name));
+    return text.toString();
   }
 }

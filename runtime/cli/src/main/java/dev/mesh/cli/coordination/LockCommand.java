@@ -1,16 +1,14 @@
 package dev.mesh.cli.coordination;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.lock.RemoteLock;
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.persistence.Durations;
 import dev.mesh.persistence.Failures;
@@ -18,6 +16,7 @@ import dev.mesh.process.CannotRunException;
 import dev.mesh.process.ProcessGroup;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -54,18 +53,6 @@ public final class LockCommand implements Callable<Integer> {
    * machine was suspended.
    */
   private static final long CHECK_MILLIS = 100;
-
-  /**
-   * The longest time that one request waits in the lock's queue. A longer wait takes several
-   * requests.
-   */
-  private static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
-
-  /**
-   * After this time without an answer, the client asks the next peer. The session keeps its place
-   * in the queue.
-   */
-  private static final Duration ASK_AGAIN_AFTER = Duration.ofSeconds(4);
 
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
@@ -141,50 +128,27 @@ public final class LockCommand implements Callable<Integer> {
 
   /** Waits for the lock, and returns the fencing token. */
   private String acquire(RemoteSession session) {
-    MeshClient client = mesh.client(Duration.ZERO, ASK_AGAIN_AFTER);
-    long startNanos = System.nanoTime();
-    while (true) {
-      try {
-        return client
-            .post(
-                "/v1/locks/" + Urls.encode(name),
-                () -> request(session, nextWait(startNanos)),
-                Duration.ZERO)
-            .path("token")
-            .asText();
-      } catch (ClientException e) {
-        if (ExitCode.of(e) == ExitCode.WRONG_USAGE || nextWait(startNanos).isZero()) {
-          throw e;
-        }
-        checkAlive(session);
-        Pause.millis(CHECK_MILLIS);
-      }
+    RemoteMesh remote = new RemoteMesh(mesh.client());
+    RemoteLock plain =
+        shared ? RemoteLock.shared(remote, name) : RemoteLock.exclusive(remote, name);
+    RemoteLock lock = permits == null ? plain : RemoteLock.semaphore(remote, name, permits);
+    try {
+      return Long.toString(
+          lock.awaitToken(session, wait == null ? ChronoUnit.MILLENNIA.getDuration() : wait));
+    } catch (ClientException e) {
+      throw session.isAlive() && !e.code().equals(Optional.of("no-session")) ? e : sessionEnded();
     }
-  }
-
-  /**
-   * Returns how long the next request may wait; zero if the time given by {@code --wait} has
-   * elapsed.
-   */
-  private Duration nextWait(long startNanos) {
-    Duration rest =
-        wait == null ? LONGEST_REQUEST : wait.minusNanos(System.nanoTime() - startNanos);
-    return rest.isNegative() ? Duration.ZERO : Durations.min(rest, LONGEST_REQUEST);
-  }
-
-  private ObjectNode request(RemoteSession session, Duration time) {
-    ObjectNode request =
-        Console.MAPPER.createObjectNode().put("session", session.id()).put("wait", time.toString());
-    return permits == null
-        ? request.put("mode", shared ? "shared" : "exclusive")
-        : request.put("permits", permits);
   }
 
   private static void checkAlive(RemoteSession session) {
     if (!session.isAlive()) {
-      throw new CliException(
-          ExitCode.NO_QUORUM, "the session has ended, and the command has not run; try again");
+      throw sessionEnded();
     }
+  }
+
+  private static CliException sessionEnded() {
+    return new CliException(
+        ExitCode.NO_QUORUM, "the session has ended, and the command has not run; try again");
   }
 
   private synchronized ProcessGroup start(RemoteSession session, String token) {

@@ -1,8 +1,14 @@
 package dev.mesh.cli.coordination;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Table;
+import dev.mesh.client.Reply;
+import dev.mesh.client.lock.RemoteLock;
+import dev.mesh.wire.LockJson;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,33 +22,30 @@ public final class LocksCommand implements Runnable {
 
   @Override
   public void run() {
-    JsonNode locks = mesh.client().get("/v1/locks");
     Table table = new Table("lock", "state", "owner", "token", "since", "session");
-    for (JsonNode lock : locks) {
-      addAll(table, lock, "holders", "held");
-      addRest(table, lock, "moreHolders", "held");
-      addAll(table, lock, "waiting", "waits");
-      addRest(table, lock, "moreWaiting", "waits");
+    ArrayNode json = Console.MAPPER.createArrayNode();
+    for (Reply<LockJson.Lock> reply : RemoteLock.list(mesh.client())) {
+      LockJson.Lock lock = reply.value();
+      addRows(table, lock.name(), "held", lock.holders(), lock.moreHolders());
+      addRows(table, lock.name(), "waits", lock.waiting(), lock.moreWaiting());
+      json.add(reply.json());
     }
-    mesh.print(locks, String.join("\n", table.lines()));
+    mesh.print(json, String.join("\n", table.lines()));
   }
 
-  private static void addAll(Table table, JsonNode lock, String field, String state) {
-    for (JsonNode claim : lock.path(field)) {
+  private static void addRows(
+      Table table, String lock, String state, List<LockJson.Holder> listed, int more) {
+    for (LockJson.Holder it : listed) {
       table.row(
-          lock.path("name").asText(),
-          claim.path("mode").asText().equals("shared") ? state + ", shared" : state,
-          claim.path("owner").asText(),
-          claim.path("token").asText("-"),
-          claim.path("since").asText(),
-          claim.path("session").asText());
+          lock,
+          it.mode().equals(Optional.of(LockJson.Mode.SHARED)) ? state + ", shared" : state,
+          it.owner(),
+          it.token() == 0 ? "-" : it.token(),
+          it.since(),
+          it.session());
     }
-  }
-
-  private static void addRest(Table table, JsonNode lock, String field, String state) {
-    if (lock.has(field)) {
-      table.row(
-          lock.path("name").asText(), state, "(%s more)".formatted(lock.get(field)), "-", "-", "-");
+    if (more > 0) {
+      table.row(lock, state, "(%s more)".formatted(more), "-", "-", "-");
     }
   }
 }

@@ -1,13 +1,13 @@
 package dev.mesh.cli.coordination;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
+import dev.mesh.client.RemoteDecisions;
+import dev.mesh.client.Reply;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.DecisionJson;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,13 +28,13 @@ public final class ProposeCommand implements Runnable {
   @Option(
       names = "--id",
       description = "The id of the decision. With an id, the proposal can safely be repeated.")
-  private String id;
+  private Optional<String> id = Optional.empty();
 
   @Option(
       names = "--type",
       description =
           "The type of the decision, such as task_assignment. It selects the handler that runs if the decision is approved.")
-  private String type;
+  private Optional<String> type = Optional.empty();
 
   @Option(
       names = "--voters",
@@ -47,28 +47,26 @@ public final class ProposeCommand implements Runnable {
       names = "--threshold",
       paramLabel = "SHARE",
       description = "The share of the voters that must approve (0.67).")
-  private Double threshold;
+  private Optional<Double> threshold = Optional.empty();
 
   @Option(
       names = "--deadline",
       paramLabel = "TIME",
       description = "The end of the vote: a time, or a duration from now (5m).")
-  private String deadline;
+  private Optional<String> deadline = Optional.empty();
 
   @Option(
       names = "--protocol",
       description =
           "raft (the default); pbft, which withstands lying peers; or gossip, which needs no majority.")
-  private String protocol;
+  private Optional<String> protocol = Optional.empty();
 
   @Override
   public void run() {
-    ObjectNode proposal =
-        Console.MAPPER.createObjectNode().put("body", body).put("id", id).put("type", type);
-    proposal.put("threshold", threshold).put("deadline", deadline).put("protocol", protocol);
-    voters.forEach(voter -> proposal.withArray("voters").add(voter));
-    JsonNode decision =
-        mesh.client().writeForJson("POST", "/v1/decisions", proposal.toString().getBytes(UTF_8));
-    mesh.print(decision, decision.path("id").asText());
+    DecisionJson.Proposal proposal =
+        new DecisionJson.Proposal(
+            id, type, Bytes.utf8(body), voters, threshold, deadline, protocol);
+    Reply<DecisionJson.Decision> decision = new RemoteDecisions(mesh.client()).propose(proposal);
+    mesh.print(decision.json(), decision.value().id());
   }
 }

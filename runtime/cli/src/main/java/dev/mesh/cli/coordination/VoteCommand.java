@@ -1,12 +1,12 @@
 package dev.mesh.cli.coordination;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
-import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteDecisions;
+import dev.mesh.client.Reply;
+import dev.mesh.wire.DecisionJson;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,12 +37,9 @@ public final class VoteCommand implements Runnable {
     if (!List.of("yes", "no").contains(choice)) {
       throw CliException.wrongUsage("'%s' is no vote; say yes or no".formatted(choice));
     }
-    MeshClient client = mesh.client();
-    // Always name the voter, so that a vote retried at another peer is counted only once.
-    String name = voter == null ? client.get("/v1/health").path("peer").asText() : voter;
-    ObjectNode vote =
-        Console.MAPPER.createObjectNode().put("voter", name).put("approve", choice.equals("yes"));
-    JsonNode decision = client.post(DecisionCommand.path(id) + "/votes", vote);
-    mesh.print(decision, DecisionCommand.summary(decision));
+    Reply<DecisionJson.Decision> decision =
+        new RemoteDecisions(mesh.client())
+            .vote(id, Optional.ofNullable(voter), choice.equals("yes"));
+    mesh.print(decision.json(), DecisionCommand.summary(decision.value()));
   }
 }

@@ -1,6 +1,5 @@
 package dev.mesh.client.lock;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Watch;
@@ -21,26 +20,24 @@ public final class RemoteElection {
   /** The candidate that leads, with the fencing token of its lease. */
   public record Leader(String candidate, long token) {}
 
-  private final RemoteMesh mesh;
   private final String lockName;
   private final RemoteLock lock;
 
-  private RemoteElection(RemoteMesh mesh, String lockName, RemoteLock lock) {
-    this.mesh = mesh;
+  private RemoteElection(String lockName, RemoteLock lock) {
     this.lockName = lockName;
     this.lock = lock;
   }
 
   public static RemoteElection of(RemoteMesh mesh, String name) {
     String lockName = "election/" + name;
-    return new RemoteElection(mesh, lockName, RemoteLock.exclusive(mesh, lockName));
+    return new RemoteElection(lockName, RemoteLock.exclusive(mesh, lockName));
   }
 
   /**
    * Returns a copy whose dead leader is replaced after this time, see {@link RemoteLock#timeout}.
    */
   public RemoteElection timeout(Duration value) {
-    return new RemoteElection(mesh, lockName, lock.timeout(value));
+    return new RemoteElection(lockName, lock.timeout(value));
   }
 
   /**
@@ -58,11 +55,7 @@ public final class RemoteElection {
 
   /** Returns the present leader; empty if there is no candidate. */
   public Optional<Leader> leader() {
-    JsonNode holders = mesh.client().get(RemoteLock.path(lockName)).path("holders");
-    return holders
-        .valueStream()
-        .findFirst()
-        .map(it -> new Leader(it.path("owner").asText(), it.path("token").asLong()));
+    return lock.holders().stream().findFirst().map(it -> new Leader(it.owner(), it.token()));
   }
 
   /**

@@ -1,12 +1,15 @@
 package dev.mesh.client.lock;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.Reply;
 import dev.mesh.client.Urls;
+import dev.mesh.wire.LockJson;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apiguardian.api.API;
 
 /**
  * A lock of the mesh. Waiters get it in the order of their requests.
@@ -37,18 +41,20 @@ public final class RemoteLock {
   private static final Duration ASK_AGAIN_AFTER = Duration.ofSeconds(4);
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final String HELD = "held";
 
   private final MeshClient client;
   private final String name;
-
-  /** The fields of a request that say which part of the lock is wanted. */
-  private final ObjectNode share;
-
+  private final LockJson.Share share;
   private final String owner;
   private final Optional<Duration> timeout;
 
   private RemoteLock(
-      MeshClient client, String name, ObjectNode share, String owner, Optional<Duration> timeout) {
+      MeshClient client,
+      String name,
+      LockJson.Share share,
+      String owner,
+      Optional<Duration> timeout) {
     this.client = client;
     this.name = name;
     this.share = share;
@@ -58,20 +64,20 @@ public final class RemoteLock {
 
   /** Returns a lock with one holder. A name has 1 to 200 characters of {@code [A-Za-z0-9._:/-]}. */
   public static RemoteLock exclusive(RemoteMesh mesh, String name) {
-    return of(mesh, name, JsonNodeFactory.instance.objectNode().put("mode", "exclusive"));
+    return of(mesh, name, LockJson.Share.of(LockJson.Mode.EXCLUSIVE));
   }
 
   /** Returns the readers' side of the {@linkplain #exclusive exclusive} lock with this name. */
   public static RemoteLock shared(RemoteMesh mesh, String name) {
-    return of(mesh, name, JsonNodeFactory.instance.objectNode().put("mode", "shared"));
+    return of(mesh, name, LockJson.Share.of(LockJson.Mode.SHARED));
   }
 
   /** Returns a lock with several holders. All of its users must give the same number. */
   public static RemoteLock semaphore(RemoteMesh mesh, String name, int permits) {
-    return of(mesh, name, JsonNodeFactory.instance.objectNode().put("permits", permits));
+    return of(mesh, name, LockJson.Share.oneOf(permits));
   }
 
-  private static RemoteLock of(RemoteMesh mesh, String name, ObjectNode share) {
+  private static RemoteLock of(RemoteMesh mesh, String name, LockJson.Share share) {
     String owner = "process " + ProcessHandle.current().pid();
     return new RemoteLock(mesh.client(), name, share, owner, Optional.empty());
   }
@@ -106,7 +112,9 @@ public final class RemoteLock {
     RemoteSession session = RemoteSession.open(client, owner, timeout);
     Optional<RemoteLease> lease = Optional.empty();
     try {
-      lease = awaitToken(session, wait).map(token -> new RemoteLease(name, token, session));
+      lease =
+          ClientException.unless(HELD, () -> awaitToken(session, wait))
+              .map(token -> new RemoteLease(name, token, session));
       return lease;
     } finally {
       if (lease.isEmpty()) {
@@ -115,24 +123,25 @@ public final class RemoteLock {
     }
   }
 
-  private Optional<Long> awaitToken(RemoteSession session, Duration wait) {
+  /**
+   * Waits for the lock under a session, and returns the fencing token. Fails with the code {@code
+   * held} if others still hold the lock after the wait.
+   */
+  @API(status = API.Status.INTERNAL)
+  public long awaitToken(RemoteSession session, Duration wait) {
     MeshClient asking = client.withTimeouts(Duration.ZERO, ASK_AGAIN_AFTER).withOwnChoiceOfPeer();
     long startNanos = System.nanoTime();
     while (true) {
       boolean isLast = nextWait(wait, startNanos).isZero();
       try {
-        long token =
-            asking
-                .post(path(name), () -> request(session, nextWait(wait, startNanos)), Duration.ZERO)
-                .path("token")
-                .asLong();
+        JsonNode grant =
+            asking.post(
+                path(name), () -> request(session, nextWait(wait, startNanos)), Duration.ZERO);
         checkAlive(session);
-        return Optional.of(token);
+        return Reply.of(grant, LockJson.Grant.class).value().token();
       } catch (ClientException e) {
-        boolean isHeld = e.code().equals(Optional.of("held"));
-        if (isHeld && nextWait(wait, startNanos).isZero()) {
-          return Optional.empty();
-        } else if (!isHeld && (isLast || !e.isTemporary())) {
+        boolean isHeld = e.code().equals(Optional.of(HELD));
+        if (isHeld ? nextWait(wait, startNanos).isZero() : (isLast || !e.isTemporary())) {
           throw e;
         }
         checkAlive(session);
@@ -142,7 +151,7 @@ public final class RemoteLock {
   }
 
   private ObjectNode request(RemoteSession session, Duration wait) {
-    return share.deepCopy().put("session", session.id()).put("wait", wait.toString());
+    return Wire.write(new LockJson.Acquire(Optional.of(session.id()), share, wait));
   }
 
   private static Duration nextWait(Duration wait, long startNanos) {
@@ -158,7 +167,17 @@ public final class RemoteLock {
     }
   }
 
-  static String path(String name) {
+  /** Returns the holders and waiters of all locks in use. */
+  @API(status = API.Status.INTERNAL)
+  public static List<Reply<LockJson.Lock>> list(MeshClient client) {
+    return Reply.each(client.get("/v1/locks"), LockJson.Lock.class);
+  }
+
+  List<LockJson.Holder> holders() {
+    return Reply.of(client.get(path(name)), LockJson.Lock.class).value().holders();
+  }
+
+  private static String path(String name) {
     return "/v1/locks/" + Urls.encode(name);
   }
 }

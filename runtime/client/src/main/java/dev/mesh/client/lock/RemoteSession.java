@@ -2,11 +2,13 @@ package dev.mesh.client.lock;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
 import dev.mesh.client.Urls;
 import dev.mesh.protocols.locks.SessionLease;
+import dev.mesh.wire.LockJson;
+import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collections;
@@ -42,9 +44,9 @@ public final class RemoteSession implements AutoCloseable {
 
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
 
-  private RemoteSession(MeshClient client, JsonNode opened, SessionLease.Moment sentAt) {
-    this.id = opened.path("id").asText();
-    this.timeout = Duration.parse(opened.path("timeout").asText());
+  private RemoteSession(MeshClient client, LockJson.Session opened, SessionLease.Moment sentAt) {
+    this.id = opened.id();
+    this.timeout = opened.timeout();
     this.lease = new SessionLease(timeout.toMillis(), sentAt);
     // The lease must not run out while a renewal waits for a frozen peer.
     this.client =
@@ -58,11 +60,11 @@ public final class RemoteSession implements AutoCloseable {
    * @param timeout if empty, the peer's {@code mesh.locks.session-timeout}
    */
   public static RemoteSession open(MeshClient client, String owner, Optional<Duration> timeout) {
-    ObjectNode wanted = JsonNodeFactory.instance.objectNode().put("owner", owner);
-    timeout.ifPresent(it -> wanted.put("timeout", it.toString()));
     MeshClient patient = client.withTimeouts(RETRY_TIMEOUT, ANSWER_TIMEOUT);
     SessionLease.Moment sentAt = SessionClock.now();
-    RemoteSession session = new RemoteSession(client, patient.post("/v1/sessions", wanted), sentAt);
+    JsonNode opened = patient.post("/v1/sessions", Wire.write(new LockJson.Open(owner, timeout)));
+    RemoteSession session =
+        new RemoteSession(client, Reply.of(opened, LockJson.Session.class).value(), sentAt);
     if (session.remainingMillis() < session.timeout.toMillis() * 3 / 4) {
       session.renew(patient);
     }

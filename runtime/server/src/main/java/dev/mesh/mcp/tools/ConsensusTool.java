@@ -8,7 +8,7 @@ import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
-import dev.mesh.http.json.DecisionJson;
+import dev.mesh.http.json.DecisionForms;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.swarm.SwarmKeys;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +55,7 @@ final class ConsensusTool {
   }
 
   private static ObjectNode write(Decision decision) {
-    return DecisionJson.write(decision).put("proposal_id", decision.id());
+    return DecisionForms.write(decision).put("proposal_id", decision.id());
   }
 
   /** Waits until an approved assignment has taken effect, so that the agent's next call sees it. */
@@ -91,7 +91,7 @@ final class ConsensusTool {
     assignment(call.arguments.get("proposal"))
         .ifPresent(body -> markAsAssignment(json, body, call.swarm().id()));
     call.text("proposal_id").ifPresent(id -> json.put("id", id));
-    Proposal proposal = DecisionJson.parse(json, call.mesh.now());
+    Proposal proposal = DecisionForms.parse(json, call.mesh.now());
     return call.agents("agents")
         .thenCompose(
             voters -> {

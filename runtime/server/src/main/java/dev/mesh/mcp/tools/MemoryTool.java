@@ -1,16 +1,17 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.RemoteMemory;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.json.MemoryForms;
 import dev.mesh.memory.Consistency;
-import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.Wire;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -36,7 +37,7 @@ final class MemoryTool {
               .thenApply(
                   found ->
                       found
-                          .map(it -> write(key(call), it))
+                          .map(it -> write(MemoryForms.entry(key(call), it)))
                           .orElseGet(() -> named(call))
                           .put("found", found.isPresent()));
       case "delete" -> delete(call, memory);
@@ -78,35 +79,32 @@ final class MemoryTool {
         memory,
         "",
         Memory.MAX_LIST,
-        it -> it.key().contains(text) || it.entry().value().asUtf8().contains(text));
+        it -> it.key().contains(text) || it.value().asUtf8().contains(text));
   }
 
   /** Reads one page of entries, and returns those that match. */
   private static CompletionStage<ObjectNode> page(
-      ToolCall call, Memory memory, String prefix, int limit, Predicate<Listing.Keyed> matches) {
+      ToolCall call,
+      Memory memory,
+      String prefix,
+      int limit,
+      Predicate<RemoteMemory.Entry> matches) {
     return memory
         .list(
             new Listing.Query(
                 prefix, call.text("after").orElse(""), limit, Consistency.LINEARIZABLE))
+        .thenApply(MemoryForms::listing)
         .thenApply(
-            page -> {
-              ObjectNode json = JsonResponses.object();
-              json.putArray("entries")
-                  .addAll(
-                      page.entries().stream()
-                          .filter(matches)
-                          .map(it -> write(it.key(), it.entry()))
-                          .toList());
-              return page.more()
-                  ? json.put("after", page.entries().get(page.entries().size() - 1).key())
-                  : json;
-            });
+            page ->
+                write(
+                    new RemoteMemory.Listing(
+                        page.entries().stream().filter(matches).toList(), page.after())));
   }
 
-  private static ObjectNode write(String key, KeyValue entry) {
-    ObjectNode json = JsonResponses.object().put("key", key).put("version", entry.version());
-    Json.putBytes(json, "value", entry.value());
-    entry.expires().ifPresent(time -> json.put("expires", time.toString()));
+  /** Leaves out the sessions, because anyone who knows a session's id can act as its owner. */
+  private static ObjectNode write(Record answer) {
+    ObjectNode json = Wire.write(answer);
+    json.findParents("session").forEach(entry -> ((ObjectNode) entry).remove("session"));
     return json;
   }
 }
