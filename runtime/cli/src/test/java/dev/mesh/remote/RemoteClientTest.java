@@ -30,5 +30,8 @@ class RemoteClientTest {
   class Calls extends CallCases {}
 
   @Nested
+  class SharedMemory extends MemoryCases {}
+
+  @Nested
   class Worker extends WorkerCases {}
 }

@@ -10,6 +10,7 @@ import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.MemoryJson;
 import dev.mesh.wire.Wire;
 import java.net.http.HttpHeaders;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -281,8 +282,7 @@ public final class RemoteMemory {
   }
 
   private Optional<Entry> get(String key, boolean mayBeOld) {
-    String path = path(key) + (mayBeOld ? "?consistency=stale" : "");
-    return ClientException.unless(NOT_FOUND, () -> client.read(path))
+    return fetch(key, mayBeOld)
         .map(
             it ->
                 new Entry(
@@ -291,6 +291,11 @@ public final class RemoteMemory {
                     it.headers().firstValue("Mesh-Expires").map(Instant::parse),
                     Optional.empty(),
                     Bytes.wrap(it.body())));
+  }
+
+  Optional<HttpResponse<byte[]>> fetch(String key, boolean mayBeOld) {
+    String path = path(key) + (mayBeOld ? "?consistency=stale" : "");
+    return ClientException.unless(NOT_FOUND, () -> client.read(path));
   }
 
   /** A proxy that compresses an answer may mark its tag as weak. */
@@ -303,7 +308,7 @@ public final class RemoteMemory {
             () ->
                 new ClientException(
                     Reason.FAILED,
-                    "the answer has no version in its ETag; is this the address of a peer?"));
+                    "the answer has no version in its ETag; let the proxy pass this header on"));
   }
 
   /**

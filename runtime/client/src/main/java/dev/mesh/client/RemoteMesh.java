@@ -189,7 +189,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Returns the calls for tasks that run at set times. */
   public RemoteSchedules schedules() {
-    return new RemoteSchedules(client);
+    return new RemoteSchedules(client, answer -> {});
   }
 
   // ---- the shared memory
@@ -201,7 +201,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Reads a value of the shared memory, linearizably. */
   public Optional<byte[]> get(String namespace, String key) {
-    return memory(namespace).get(key).map(it -> it.value().toArray());
+    return memory(namespace).fetch(key, false).map(it -> it.body());
   }
 
   /** Writes a value at most once, and returns its version. */

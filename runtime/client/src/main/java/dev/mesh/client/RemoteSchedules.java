@@ -2,20 +2,22 @@ package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.client.ClientException.Reason;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
+import org.apiguardian.api.API;
 
 /** The schedules of a mesh. Calls block, and fail with {@link ClientException}. Thread-safe. */
 public final class RemoteSchedules {
   private static final String PATH = "/v1/schedules";
+  private static final String NOT_FOUND = "not-found";
 
   /**
    * The state of a schedule. Peers send only the kind and the payload of its task.
@@ -53,24 +55,70 @@ public final class RemoteSchedules {
     REFUSED
   }
 
-  private final MeshClient client;
+  /** The request that puts a schedule. The peer checks its texts, and has defaults for them. */
+  @API(status = API.Status.INTERNAL)
+  public record Request(
+      @Wire.Required("\"0 3 * * *\"") String when,
+      Optional<String> zone,
+      Optional<String> missed,
+      Optional<String> overlap,
+      @Wire.Required("{\"kind\":\"echo\"}") ObjectNode task) {}
 
-  RemoteSchedules(MeshClient client) {
+  /** The answer to a {@link Request}. */
+  @API(status = API.Status.INTERNAL)
+  public record Stored(String name, Optional<String> warning, Instant next) {}
+
+  /** The answer to {@link #runNow}. */
+  @API(status = API.Status.INTERNAL)
+  public record Started(String name, String task) {}
+
+  /** A {@link Status} as peers send it. */
+  @API(status = API.Status.INTERNAL)
+  public record State(
+      String name,
+      String when,
+      String zone,
+      Optional<Instant> next,
+      RemoteSchedule.Missed missed,
+      RemoteSchedule.Overlap overlap,
+      boolean paused,
+      Job task,
+      List<Run> runs) {
+    /** The part of a schedule's task that peers send. */
+    public record Job(String kind, Bytes payload) {}
+  }
+
+  private final MeshClient client;
+  private final Consumer<JsonNode> answers;
+
+  /**
+   * @param answers gets each answer as it came; of a list, each schedule
+   */
+  @API(status = API.Status.INTERNAL)
+  public RemoteSchedules(MeshClient client, Consumer<JsonNode> answers) {
     this.client = client;
+    this.answers = answers;
   }
 
   /** Creates or replaces a schedule, and returns its next time. */
   public Instant put(RemoteSchedule schedule) {
-    ObjectNode json = MeshClient.MAPPER.createObjectNode();
-    json.put("when", schedule.when()).put("zone", schedule.zone().getId());
-    json.put("missed", schedule.missed().name().toLowerCase(Locale.ROOT));
-    json.put("overlap", schedule.overlap().name().toLowerCase(Locale.ROOT));
-    json.set("task", TaskRequests.withoutId(schedule.task()));
-    return Instant.parse(client.put(path(schedule.name()), json).path("next").asText());
+    return put(
+        schedule.name(),
+        new Request(
+            schedule.when(),
+            Optional.of(schedule.zone().getId()),
+            Optional.of(schedule.missed().name().toLowerCase(Locale.ROOT)),
+            Optional.of(schedule.overlap().name().toLowerCase(Locale.ROOT)),
+            TaskRequests.withoutId(schedule.task())));
+  }
+
+  @API(status = API.Status.INTERNAL)
+  public Instant put(String name, Request request) {
+    return read(client.put(path(name), Wire.write(request)), Stored.class).next();
   }
 
   public Optional<Status> status(String name) {
-    return unlessMissing(() -> read(client.get(path(name))));
+    return ClientException.unless(NOT_FOUND, () -> statusOf(client.get(path(name))));
   }
 
   /** Returns all schedules in the order of their names. */
@@ -79,70 +127,54 @@ public final class RemoteSchedules {
     Optional<String> query = Optional.of("");
     while (query.isPresent()) {
       Page page = Page.read(client, PATH + query.get());
-      page.items().forEach(it -> all.add(read(it)));
+      page.items().forEach(it -> all.add(statusOf(it)));
       query = page.next().map(it -> "?after=" + Urls.encode(it));
     }
     return List.copyOf(all);
   }
 
   public Status pause(String name) {
-    return read(client.post(path(name) + "/pause", new byte[0]));
+    return statusOf(client.post(path(name) + "/pause", new byte[0]));
   }
 
   public Status resume(String name) {
-    return read(client.post(path(name) + "/resume", new byte[0]));
+    return statusOf(client.post(path(name) + "/resume", new byte[0]));
   }
 
   /** Submits the schedule's task at once, and returns the task's id. */
   public String runNow(String name) {
-    return client.writeForJson("POST", path(name) + "/run", new byte[0]).path("task").asText();
+    return read(client.writeForJson("POST", path(name) + "/run", new byte[0]), Started.class)
+        .task();
   }
 
   /** Removes a schedule, and returns whether it existed. */
   public boolean remove(String name) {
-    return unlessMissing(() -> client.writeForJson("DELETE", path(name), new byte[0])).isPresent();
-  }
-
-  private static <T> Optional<T> unlessMissing(Supplier<T> call) {
-    try {
-      return Optional.of(call.get());
-    } catch (ClientException e) {
-      if (e.reason() != Reason.NOT_FOUND) {
-        throw e;
-      }
-      return Optional.empty();
-    }
+    Optional<JsonNode> answer =
+        ClientException.unless(
+            NOT_FOUND, () -> client.writeForJson("DELETE", path(name), new byte[0]));
+    answer.ifPresent(answers);
+    return answer.isPresent();
   }
 
   private static String path(String name) {
     return PATH + "/" + Task.checkSchedule(name);
   }
 
-  private static Status read(JsonNode json) {
-    JsonNode task = json.path("task");
+  private Status statusOf(JsonNode json) {
+    State it = read(json, State.class);
+    Timing timing = new Timing(it.when(), ZoneId.of(it.zone()), it.missed(), it.overlap());
     return new Status(
-        json.path("name").asText(),
-        new Timing(
-            json.path("when").asText(),
-            ZoneId.of(json.path("zone").asText()),
-            choice(RemoteSchedule.Missed.class, json.path("missed")),
-            choice(RemoteSchedule.Overlap.class, json.path("overlap"))),
-        task.path("kind").asText(),
-        TaskAnswers.bytes(task, "payload").map(Bytes::wrap).orElse(Bytes.EMPTY),
-        json.path("paused").asBoolean(),
-        TaskAnswers.time(json, "next"),
-        TaskAnswers.list(json, "runs", RemoteSchedules::readRun));
+        it.name(),
+        timing,
+        it.task().kind(),
+        it.task().payload(),
+        it.paused(),
+        it.next(),
+        it.runs());
   }
 
-  private static Run readRun(JsonNode json) {
-    return new Run(
-        TaskAnswers.time(json, "time").orElseThrow(),
-        choice(Outcome.class, json.path("outcome")),
-        TaskAnswers.text(json, "task"),
-        TaskAnswers.text(json, "error"));
-  }
-
-  private static <T extends Enum<T>> T choice(Class<T> type, JsonNode text) {
-    return Enum.valueOf(type, text.asText().toUpperCase(Locale.ROOT));
+  private <T extends Record> T read(JsonNode answer, Class<T> type) {
+    answers.accept(answer);
+    return Reply.of(answer, type).value();
   }
 }

@@ -2,11 +2,10 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.RemoteSchedule;
+import dev.mesh.client.RemoteSchedules;
 import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.TaskJson;
@@ -18,19 +17,18 @@ import dev.mesh.task.schedule.Schedule.Overlap;
 import dev.mesh.task.schedule.ScheduleStatus;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /** The routes below {@code /v1/schedules}: list, read, put, pause, run and remove schedules. */
 final class ScheduleRoutes {
-  private static final Set<String> FIELDS = Set.of("when", "zone", "missed", "overlap", "task");
-
   private final MeshApi mesh;
 
   ScheduleRoutes(MeshApi mesh) {
@@ -60,50 +58,51 @@ final class ScheduleRoutes {
   }
 
   private static CompletionStage<Response> ok(CompletionStage<ScheduleStatus> status) {
-    return status.thenApply(ScheduleRoutes::write).thenApply(JsonResponses::ok);
+    return status.thenApply(it -> JsonResponses.ok(Wire.write(stateOf(it))));
   }
 
   private CompletionStage<Response> put(String name, JsonNode json) {
-    Schedule schedule = read(name, json);
-    ObjectNode answer = object(name);
+    RemoteSchedules.Request asked = Wire.parse("a schedule", json, RemoteSchedules.Request.class);
+    Schedule schedule = read(name, asked);
     // Earlier releases accept an id, so it is not refused.
-    if (json.path("task").hasNonNull("id")) {
-      answer.put(
-          "warning",
-          "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
-              .formatted(schedule.task().id(), name));
-    }
+    Optional<String> warning =
+        JsonFields.text(asked.task(), "id")
+            .map(
+                id ->
+                    "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
+                        .formatted(id, name));
     return schedules()
         .put(schedule)
-        .thenApply(next -> JsonResponses.ok(answer.put("next", next.toString())));
+        .thenApply(
+            next -> JsonResponses.ok(Wire.write(new RemoteSchedules.Stored(name, warning, next))));
   }
 
   private CompletionStage<Response> run(String name) {
     return schedules()
         .runNow(name)
-        .thenApply(task -> JsonResponses.ok(object(name).put("task", task)));
+        .thenApply(task -> JsonResponses.ok(Wire.write(new RemoteSchedules.Started(name, task))));
   }
 
   private CompletionStage<Response> remove(String name) {
     return schedules().remove(name).thenApply(removed -> JsonResponses.ok(gone(name, removed)));
   }
 
-  private Schedule read(String name, JsonNode json) {
-    Json.refuseUnknownFields("a schedule", json, FIELDS);
-    String when = JsonFields.text(json, "when").orElseThrow(() -> missing("when", "\"0 3 * * *\""));
-    if (!(json.path("task") instanceof ObjectNode task)) {
-      throw missing("task", "{\"kind\":\"echo\"}");
-    }
+  private static Schedule read(String name, RemoteSchedules.Request asked) {
     // A schedule keeps only the time until the deadline, which it measures by this machine's clock.
-    Schedule schedule = Schedule.of(name, when, TaskJson.parse(task, Instant.now()));
+    Schedule schedule =
+        Schedule.of(name, asked.when(), TaskJson.parse(asked.task(), Instant.now()));
     return schedule
-        .zone(JsonFields.text(json, "zone").map(ScheduleRoutes::zone).orElse(schedule.zone()))
-        .missed(choice(json, "missed", Missed.values()).orElse(schedule.missed()))
-        .overlap(choice(json, "overlap", Overlap.values()).orElse(schedule.overlap()));
-  }
-
-  private static Problem missing(String field, String example) {
-    return Problem.invalid("'%s' is missing; add it, like %s".formatted(field, example));
+        .zone(asked.zone().map(ScheduleRoutes::zone).orElse(schedule.zone()))
+        .missed(
+            asked
+                .missed()
+                .map(it -> choice("missed", it, Missed.values()))
+                .orElse(schedule.missed()))
+        .overlap(
+            asked
+                .overlap()
+                .map(it -> choice("overlap", it, Overlap.values()))
+                .orElse(schedule.overlap()));
   }
 
   private static ZoneId zone(String text) {
@@ -115,49 +114,28 @@ final class ScheduleRoutes {
     }
   }
 
-  private static <T extends Enum<T>> Optional<T> choice(JsonNode json, String name, T[] values) {
-    Optional<String> text = JsonFields.text(json, name);
-    Optional<T> found = text.flatMap(it -> Optional.ofNullable(find(it, values)));
-    if (text.isPresent() && found.isEmpty()) {
-      List<String> known = List.of(values).stream().map(ScheduleRoutes::text).toList();
-      throw Problem.invalid(
-          "'%s' must be one of %s, not \"%s\"".formatted(name, known, text.get()));
+  private static <T extends Enum<T>> T choice(String name, String text, T[] values) {
+    List<String> known = Stream.of(values).map(it -> it.name().toLowerCase(Locale.ROOT)).toList();
+    if (!known.contains(text)) {
+      throw Problem.invalid("'%s' must be one of %s, not \"%s\"".formatted(name, known, text));
     }
-    return found;
-  }
-
-  private static <T extends Enum<T>> T find(String text, T[] values) {
-    for (T value : values) {
-      if (text(value).equals(text)) {
-        return value;
-      }
-    }
-    return null;
-  }
-
-  private static String text(Enum<?> value) {
-    return value.name().toLowerCase(Locale.ROOT);
+    return values[known.indexOf(text)];
   }
 
   private static JsonNode gone(String name, boolean removed) {
     if (!removed) {
       throw none(name);
     }
-    return object(name).put("removed", true);
+    return JsonResponses.object().put("name", name).put("removed", true);
   }
 
   private static Problem none(String name) {
     return new Problem(404, "not-found", "there is no schedule '%s'".formatted(name));
   }
 
-  private static ObjectNode object(String name) {
-    return JsonNodeFactory.instance.objectNode().put("name", name);
-  }
-
   private static Response write(Schedules.Page page, int limit) {
     List<ScheduleStatus> schedules = page.schedules();
-    ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    schedules.forEach(schedule -> json.add(write(schedule)));
+    ArrayNode json = Wire.write(schedules.stream().map(ScheduleRoutes::stateOf).toList());
     if (!page.more()) {
       return JsonResponses.ok(json);
     }
@@ -166,24 +144,23 @@ final class ScheduleRoutes {
         JsonResponses.ok(json), "/v1/schedules?after=%s&limit=%s".formatted(last, limit));
   }
 
-  private static JsonNode write(ScheduleStatus status) {
+  private static RemoteSchedules.State stateOf(ScheduleStatus status) {
     Schedule schedule = status.schedule();
-    ObjectNode json = object(schedule.name()).put("when", schedule.when());
-    json.put("zone", schedule.zone().getId());
-    status.next().ifPresent(next -> json.put("next", next.toString()));
-    json.put("missed", text(schedule.missed())).put("overlap", text(schedule.overlap()));
-    json.put("paused", status.paused());
-    ObjectNode task = json.putObject("task").put("kind", schedule.task().kind());
-    Json.putBytes(task, "payload", schedule.task().payload());
-    ArrayNode runs = json.putArray("runs");
-    status.runs().forEach(run -> write(run, runs.addObject()));
-    return json;
+    return new RemoteSchedules.State(
+        schedule.name(),
+        schedule.when(),
+        schedule.zone().getId(),
+        status.next(),
+        RemoteSchedule.Missed.valueOf(schedule.missed().name()),
+        RemoteSchedule.Overlap.valueOf(schedule.overlap().name()),
+        status.paused(),
+        new RemoteSchedules.State.Job(schedule.task().kind(), schedule.task().payload()),
+        status.runs().stream().map(ScheduleRoutes::runOf).toList());
   }
 
-  private static void write(ScheduleStatus.Run run, ObjectNode json) {
-    json.put("time", run.time().toString()).put("outcome", text(run.outcome()));
-    run.task().ifPresent(task -> json.put("task", task));
-    run.error().ifPresent(error -> json.put("error", error));
+  private static RemoteSchedules.Run runOf(ScheduleStatus.Run run) {
+    RemoteSchedules.Outcome outcome = RemoteSchedules.Outcome.valueOf(run.outcome().name());
+    return new RemoteSchedules.Run(run.time(), outcome, run.task(), run.error());
   }
 
   private Schedules schedules() {

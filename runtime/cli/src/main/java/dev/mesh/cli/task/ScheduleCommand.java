@@ -1,15 +1,20 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
+import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.Table;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteSchedules;
+import dev.mesh.client.RemoteSchedules.Status;
+import dev.mesh.wire.JsonFields;
+import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -91,12 +96,11 @@ public final class ScheduleCommand implements Runnable {
     } else if (payload != null && command != null) {
       mesh.console().report("mesh: a command gets no --payload; pass it as an argument instead");
     }
-    ObjectNode schedule = Console.MAPPER.createObjectNode().put("when", when);
-    putIfGiven(schedule, "zone", zone);
-    putIfGiven(schedule, "missed", missed);
-    putIfGiven(schedule, "overlap", overlap);
-    ObjectNode task = schedule.putObject("task").put("kind", kind == null ? "exec" : kind);
-    putIfGiven(task, "payload", payload);
+    ObjectNode task =
+        Console.MAPPER
+            .createObjectNode()
+            .put("kind", kind == null ? "exec" : kind)
+            .put("payload", payload);
     if (command != null) {
       ObjectNode exec = task.putObject("payload");
       command.stream().map(RawText::json).forEach(exec.putArray("command")::add);
@@ -106,45 +110,46 @@ public final class ScheduleCommand implements Runnable {
       task.put("retries", retries);
     }
     String id = name == null ? UUID.randomUUID().toString().substring(0, NAME_LENGTH) : name;
-    JsonNode added = mesh.client().put(path(id), schedule);
-    mesh.print(added, "%s runs at %s".formatted(id, added.path("next").asText()));
+    RemoteSchedules.Request request =
+        new RemoteSchedules.Request(
+            when,
+            Optional.ofNullable(zone),
+            Optional.ofNullable(missed),
+            Optional.ofNullable(overlap),
+            task);
+    mesh.printUnlessJson("%s runs at %s".formatted(id, schedules(mesh).put(id, request)));
   }
 
-  private static void putIfGiven(ObjectNode json, String field, String value) {
-    if (value != null) {
-      json.put(field, value);
-    }
+  /** Opens the schedules. With {@code --json}, they print each answer. */
+  private static RemoteSchedules schedules(ClientOptions mesh) {
+    return new RemoteSchedules(mesh.client(), mesh::printIfJson);
   }
 
-  private static String path(String name) {
-    return "/v1/schedules/" + Urls.encode(name);
+  private static CliException notFound(String name) {
+    return new CliException(ExitCode.FAILED, "there is no schedule '%s'".formatted(name));
   }
 
   @Command(name = "list", mixinStandardHelpOptions = true, description = "List the schedules.")
   void list(@Mixin ClientOptions mesh) {
-    MeshClient client = mesh.client();
-    ArrayNode schedules = Console.MAPPER.createArrayNode();
-    for (JsonNode page = client.get("/v1/schedules");
-        !page.isEmpty();
-        page =
-            client.get("/v1/schedules?after=" + page.get(page.size() - 1).path("name").asText())) {
-      page.forEach(schedules::add);
-    }
-    mesh.print(schedules, tableOf(schedules));
+    ArrayNode json = Console.MAPPER.createArrayNode();
+    mesh.print(json, tableOf(new RemoteSchedules(mesh.client(), json::add).list()));
   }
 
-  private static String tableOf(Iterable<JsonNode> schedules) {
+  private static String tableOf(List<Status> schedules) {
     Table table = new Table("name", "when", "zone", "next", "task");
-    for (JsonNode it : schedules) {
-      JsonNode task = it.path("task");
+    for (Status it : schedules) {
       table.row(
-          it.path("name").asText(),
-          it.path("when").asText(),
-          it.path("zone").asText(),
-          it.path("paused").asBoolean() ? "paused" : it.path("next").asText(),
-          task.path("kind").asText() + " " + task.path("payload").asText());
+          it.name(),
+          it.timing().when(),
+          it.timing().zone(),
+          it.paused() ? "paused" : next(it),
+          it.kind() + " " + JsonFields.utf8(it.payload().toArray()).orElse(""));
     }
     return String.join("\n", table.lines());
+  }
+
+  private static String next(Status schedule) {
+    return schedule.next().map(Instant::toString).orElse("");
   }
 
   @Command(
@@ -154,17 +159,16 @@ public final class ScheduleCommand implements Runnable {
   void show(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
-    JsonNode schedule = mesh.client().get(path(name));
+    Status schedule = schedules(mesh).status(name).orElseThrow(() -> notFound(name));
     Table runs = new Table("time", "outcome", "task or error");
-    for (JsonNode run : schedule.path("runs")) {
+    for (RemoteSchedules.Run run : schedule.runs()) {
       runs.row(
-          run.path("time").asText(),
-          run.path("outcome").asText(),
-          run.path("task").asText(run.path("error").asText()));
+          run.time(),
+          run.outcome().name().toLowerCase(Locale.ROOT),
+          run.task().or(run::error).orElse(""));
     }
-    String history =
-        schedule.path("runs").isEmpty() ? "no runs yet" : String.join("\n", runs.lines());
-    mesh.print(schedule, tableOf(List.of(schedule)) + "\n\n" + history);
+    String history = schedule.runs().isEmpty() ? "no runs yet" : String.join("\n", runs.lines());
+    mesh.printUnlessJson(tableOf(List.of(schedule)) + "\n\n" + history);
   }
 
   @Command(
@@ -174,7 +178,7 @@ public final class ScheduleCommand implements Runnable {
   void pause(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
-    mesh.print(mesh.client().post(path(name) + "/pause", new byte[0]), "paused " + name);
+    mesh.printUnlessJson("paused " + schedules(mesh).pause(name).name());
   }
 
   @Command(
@@ -184,8 +188,7 @@ public final class ScheduleCommand implements Runnable {
   void resume(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
-    JsonNode resumed = mesh.client().post(path(name) + "/resume", new byte[0]);
-    mesh.print(resumed, "%s runs at %s".formatted(name, resumed.path("next").asText()));
+    mesh.printUnlessJson("%s runs at %s".formatted(name, next(schedules(mesh).resume(name))));
   }
 
   @Command(
@@ -195,8 +198,7 @@ public final class ScheduleCommand implements Runnable {
   void runNow(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
-    JsonNode run = mesh.client().writeForJson("POST", path(name) + "/run", new byte[0]);
-    mesh.print(run, run.path("task").asText());
+    mesh.printUnlessJson(schedules(mesh).runNow(name));
   }
 
   @Command(
@@ -206,6 +208,9 @@ public final class ScheduleCommand implements Runnable {
   void remove(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
-    mesh.print(mesh.client().delete(path(name)), "removed " + name);
+    if (!schedules(mesh).remove(name)) {
+      throw notFound(name);
+    }
+    mesh.printUnlessJson("removed " + name);
   }
 }
