@@ -1,7 +1,6 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -10,6 +9,7 @@ import dev.mesh.http.route.Route;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.LockJson;
 import dev.mesh.wire.Wire;
@@ -26,23 +26,24 @@ import java.util.concurrent.CompletionStage;
  */
 final class LockRoutes {
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
   private final HttpSettings settings;
 
-  LockRoutes(MeshApi mesh, HttpSettings settings) {
+  LockRoutes(ServedPeer mesh, HttpSettings settings) {
     this.mesh = mesh;
     this.settings = settings;
   }
 
   List<Route> routes() {
     return List.of(
-        Route.post("/v1/sessions", call -> answer(201, call, open(running(), call.json()))),
-        Route.put("/v1/sessions/{id}", call -> session(call, running().renew(call.path("id")))),
-        Route.delete("/v1/sessions/{id}", call -> session(call, running().close(call.path("id")))),
+        Route.post("/v1/sessions", call -> answer(201, call, open(mesh.locks(), call.json()))),
+        Route.put("/v1/sessions/{id}", call -> session(call, mesh.locks().renew(call.path("id")))),
+        Route.delete(
+            "/v1/sessions/{id}", call -> session(call, mesh.locks().close(call.path("id")))),
         Route.get("/v1/locks", this::list),
         Route.get("/v1/locks/{name}", this::find),
-        Route.post("/v1/locks/{name}", call -> answer(200, call, acquire(running(), call))),
-        Route.delete("/v1/locks/{name}", call -> answer(200, call, release(running(), call)))
+        Route.post("/v1/locks/{name}", call -> answer(200, call, acquire(mesh.locks(), call))),
+        Route.delete("/v1/locks/{name}", call -> answer(200, call, release(mesh.locks(), call)))
             .taking("session", "token"));
   }
 
@@ -74,7 +75,7 @@ final class LockRoutes {
   }
 
   private CompletionStage<Response> list(Call call) {
-    return running()
+    return mesh.locks()
         .list()
         .thenApply(all -> Wire.write(all.stream().map(LockJson.Lock::of).toList()))
         .thenApply(json -> JsonResponses.ok(call.caller().hideSessions(json)));
@@ -84,7 +85,7 @@ final class LockRoutes {
     String name = call.path("name");
     LockView free = new LockView(name, Permits.EXCLUSIVE.all(), List.of(), List.of(), Map.of());
     return answer(
-        200, call, running().find(name).thenApply(it -> LockJson.Lock.of(it.orElse(free))));
+        200, call, mesh.locks().find(name).thenApply(it -> LockJson.Lock.of(it.orElse(free))));
   }
 
   private static Problem noSession() {
@@ -115,9 +116,5 @@ final class LockRoutes {
       int status, Call call, CompletionStage<? extends Record> answer) {
     return answer.thenApply(
         it -> JsonResponses.json(status, call.caller().hideSessions(Wire.write(it))));
-  }
-
-  private Locks running() {
-    return mesh.locks().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 }

@@ -1,8 +1,6 @@
 package dev.mesh.http;
 
 import dev.mesh.client.RemoteMemory;
-import dev.mesh.http.api.MeshApi;
-import dev.mesh.http.api.MeshApi.NamespaceSearch;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -18,6 +16,7 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.Failures;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.MemoryJson;
 import dev.mesh.wire.Wire;
 import java.util.List;
@@ -49,9 +48,9 @@ final class MemoryRoutes {
   /** A page of names, and the name to list after if there are more. */
   private record Namespaces(List<String> namespaces, Optional<String> after) {}
 
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  MemoryRoutes(MeshApi mesh) {
+  MemoryRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -74,14 +73,12 @@ final class MemoryRoutes {
 
   private CompletionStage<Response> namespaces(Call call) {
     Consistency consistency = consistency(call);
-    NamespaceSearch query =
-        new NamespaceSearch(
+    return mesh.namespaces(
             call.parameter("prefix").orElse(""),
             call.caller().hiddenNamespaces(),
             call.parameter("after").orElse(""),
-            NAMESPACES_PER_PAGE + 1);
-    return mesh.namespaces(query, consistency)
-        .orElseThrow(() -> Problem.starting(mesh.health()))
+            NAMESPACES_PER_PAGE + 1,
+            consistency)
         .thenApply(names -> ok(firstPage(names)))
         .thenApply(page -> JsonResponses.markStale(consistency == Consistency.STALE, page));
   }
@@ -109,7 +106,7 @@ final class MemoryRoutes {
   private Memory memory(Call call, boolean isWrite) {
     String namespace = call.path("namespace");
     call.caller().checkNamespace(namespace, isWrite);
-    return mesh.memory(namespace).orElseThrow(() -> Problem.starting(mesh.health()));
+    return mesh.memory(namespace);
   }
 
   /**
@@ -184,7 +181,7 @@ final class MemoryRoutes {
         MemoryEvents.response(
             memory.watch(call.parameter("prefix").orElse(""), since),
             call.caller(),
-            mesh.system().orElseThrow(() -> Problem.starting(mesh.health()))));
+            mesh.system()));
   }
 
   private CompletionStage<Response> write(Memory memory, Call call) {

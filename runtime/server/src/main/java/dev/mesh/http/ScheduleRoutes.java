@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import dev.mesh.client.RemoteSchedule;
 import dev.mesh.client.RemoteSchedules;
-import dev.mesh.http.api.MeshApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.Schedule.Missed;
 import dev.mesh.task.schedule.Schedule.Overlap;
@@ -29,9 +29,9 @@ import java.util.stream.Stream;
 
 /** The routes below {@code /v1/schedules}: list, read, put, pause, run and remove schedules. */
 final class ScheduleRoutes {
-  private final MeshApi mesh;
+  private final ServedPeer mesh;
 
-  ScheduleRoutes(MeshApi mesh) {
+  ScheduleRoutes(ServedPeer mesh) {
     this.mesh = mesh;
   }
 
@@ -41,20 +41,24 @@ final class ScheduleRoutes {
         Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
         Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json())),
         Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),
-        Route.post("/v1/schedules/{name}/pause", call -> ok(schedules().pause(call.path("name")))),
         Route.post(
-            "/v1/schedules/{name}/resume", call -> ok(schedules().resume(call.path("name")))),
+            "/v1/schedules/{name}/pause", call -> ok(mesh.schedules().pause(call.path("name")))),
+        Route.post(
+            "/v1/schedules/{name}/resume", call -> ok(mesh.schedules().resume(call.path("name")))),
         Route.post("/v1/schedules/{name}/run", call -> run(call.path("name"))));
   }
 
   private CompletionStage<Response> list(Call call) {
     int limit =
         call.number("limit", 1, Schedules.MAX_PAGE).map(Long::intValue).orElse(Schedules.MAX_PAGE);
-    return schedules().page(call.parameter("after"), limit).thenApply(page -> write(page, limit));
+    return mesh.schedules()
+        .page(call.parameter("after"), limit)
+        .thenApply(page -> write(page, limit));
   }
 
   private CompletionStage<Response> get(String name) {
-    return ok(schedules().status(name).thenApply(found -> found.orElseThrow(() -> none(name))));
+    return ok(
+        mesh.schedules().status(name).thenApply(found -> found.orElseThrow(() -> none(name))));
   }
 
   private static CompletionStage<Response> ok(CompletionStage<ScheduleStatus> status) {
@@ -71,20 +75,22 @@ final class ScheduleRoutes {
                 id ->
                     "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
                         .formatted(id, name));
-    return schedules()
+    return mesh.schedules()
         .put(schedule)
         .thenApply(
             next -> JsonResponses.ok(Wire.write(new RemoteSchedules.Stored(name, warning, next))));
   }
 
   private CompletionStage<Response> run(String name) {
-    return schedules()
+    return mesh.schedules()
         .runNow(name)
         .thenApply(task -> JsonResponses.ok(Wire.write(new RemoteSchedules.Started(name, task))));
   }
 
   private CompletionStage<Response> remove(String name) {
-    return schedules().remove(name).thenApply(removed -> JsonResponses.ok(gone(name, removed)));
+    return mesh.schedules()
+        .remove(name)
+        .thenApply(removed -> JsonResponses.ok(gone(name, removed)));
   }
 
   private static Schedule read(String name, RemoteSchedules.Request asked) {
@@ -161,9 +167,5 @@ final class ScheduleRoutes {
   private static RemoteSchedules.Run runOf(ScheduleStatus.Run run) {
     RemoteSchedules.Outcome outcome = RemoteSchedules.Outcome.valueOf(run.outcome().name());
     return new RemoteSchedules.Run(run.time(), outcome, run.task(), run.error());
-  }
-
-  private Schedules schedules() {
-    return mesh.schedules().orElseThrow(() -> Problem.starting(mesh.health()));
   }
 }
