@@ -6,14 +6,19 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.deser.AbstractDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.CreatorProperty;
 import com.fasterxml.jackson.databind.deser.Deserializers;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.databind.deser.impl.NullsConstantProvider;
 import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
 import com.fasterxml.jackson.databind.deser.std.UntypedObjectDeserializer;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.type.ReferenceType;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -80,6 +85,21 @@ final class PlainValues extends SimpleModule {
         JsonDeserializer<?> reader) {
       Class<?> optional = type.getRawClass();
       return ExactReader.isNeededFor(optional) ? new ExactReader(reader, optional) : reader;
+    }
+
+    /** Lets a primitive field keep its initial value if the JSON has null, as if it were absent. */
+    @Override
+    public BeanDeserializerBuilder updateBuilder(
+        DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+      List<SettableBeanProperty> all = new ArrayList<>();
+      builder.getProperties().forEachRemaining(all::add);
+      all.stream()
+          .filter(it -> it.getType().isPrimitive() && !(it instanceof CreatorProperty))
+          .forEach(
+              it ->
+                  builder.addOrReplaceProperty(
+                      it.withNullProvider(NullsConstantProvider.skipper()), true));
+      return builder;
     }
 
     /** Keeps Jackson from adding to a collection that a record's getter has derived. */

@@ -20,7 +20,7 @@ public final class DueTimes {
     long now = clock.now();
     List<Event> events = new ArrayList<>();
     for (Entry ahead : table.movedAfter(now + GRACE_MILLIS, limit)) {
-      Cursor rewound = ahead.cursor().rewind(ahead.definition().times(), now);
+      Cursor rewound = ahead.cursor().rewind(ahead.times(), now);
       events.add(new Event.Moved(ahead.name(), rewound));
     }
     if (events.isEmpty()) {
@@ -38,7 +38,7 @@ public final class DueTimes {
   static List<Event> step(Entry entry, Reading clock) {
     long now = clock.now();
     Cursor cursor = entry.cursor();
-    Times times = entry.definition().times();
+    Times times = entry.times();
     long time = cursor.next();
     if (!isWithinGrace(time, now) && cursor.hasClockReturned(now)) {
       return missUpTo(entry, cursor.rewind().movedAt(), now); // handled before the clock went back
@@ -62,7 +62,7 @@ public final class DueTimes {
   }
 
   private static List<Event> missUpTo(Entry entry, long last, long now) {
-    Cursor later = entry.cursor().moveTo(entry.definition().times().after(last), now);
+    Cursor later = entry.cursor().moveTo(entry.times().after(last), now);
     return List.of(missed(entry), new Event.Moved(entry.name(), later));
   }
 
@@ -75,6 +75,6 @@ public final class DueTimes {
     Cursor cursor = entry.cursor();
     return List.of(
         new Event.Begun(entry.name(), Run.pending(time, cursor.suffixOf(time))),
-        new Event.Moved(entry.name(), cursor.after(time, entry.definition().times(), now)));
+        new Event.Moved(entry.name(), cursor.after(time, entry.times(), now)));
   }
 }

@@ -8,11 +8,14 @@ import static dev.mesh.task.schedule.rules.ShardModel.definition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.schedule.rules.Definition.Missed;
 import dev.mesh.task.schedule.rules.Run.Outcome;
 import dev.mesh.task.schedule.rules.Submissions.Attempt;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -97,6 +100,41 @@ class DueTimesTest {
     assertEquals(List.of(), runFor(21 * SECOND));
     shard.persist(Changes.pause(shard.table, "s", false, shard.clock().now()));
     assertEquals(List.of(25L, 30L), runFor(10 * SECOND));
+  }
+
+  /** 0.2 ran an interval of whole days at its multiples in UTC, whatever the zone. */
+  @ParameterizedTest
+  @CsvSource({"America/New_York, 1", "Europe/Berlin, 1", "Asia/Tokyo, 2", "Pacific/Kiritimati, 2"})
+  void anAdoptedIntervalKeepsItsTimes(String zone, int days) {
+    long interval = days * 24 * HOUR;
+    Definition stored =
+        new Definition("every %dh".formatted(24 * days), zone, Missed.LATEST, false, Bytes.EMPTY);
+    shard.persist(
+        List.of(
+            Changes.adopt("s", stored, Optional.of(START + interval), Optional.empty(), START)));
+    shard.put("s", stored); // as an application does at each start
+    assertEquals(List.of(interval, 2 * interval), runHourlyUntil(2 * interval + HOUR));
+
+    shard.persist(Changes.pause(shard.table, "s", true, shard.clock().now()));
+    shard.persist(Changes.pause(shard.table, "s", false, shard.clock().now()));
+    shard.elapsed = 5 * interval - HOUR;
+    shard.restart();
+    assertEquals(List.of(4 * interval, 5 * interval), runHourlyUntil(6 * interval - HOUR));
+  }
+
+  @Test
+  void aNewIntervalOfDaysRunsAtMidnightInItsZone() {
+    shard.put("s", new Definition("every 24h", "America/New_York", Missed.ALL, false, Bytes.EMPTY));
+    assertEquals(List.of(5 * HOUR, 29 * HOUR), runHourlyUntil(48 * HOUR));
+  }
+
+  /** Returns the milliseconds since the start for which tasks were submitted. */
+  private List<Long> runHourlyUntil(long end) {
+    List<Long> times = new ArrayList<>();
+    for (; shard.elapsed <= end; shard.elapsed += HOUR) {
+      runFor(0).forEach(second -> times.add(second * SECOND));
+    }
+    return times;
   }
 
   @Test
