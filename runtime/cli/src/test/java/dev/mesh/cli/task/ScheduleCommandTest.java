@@ -3,6 +3,7 @@ package dev.mesh.cli.task;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Console;
@@ -41,7 +42,10 @@ class ScheduleCommandTest {
     server.createContext(
         "/v1/schedules",
         exchange -> {
-          byte[] body = exchange.getRequestBody().readAllBytes();
+          ObjectNode request =
+              Console.MAPPER.readValue(exchange.getRequestBody(), ObjectNode.class);
+          byte[] body =
+              Console.MAPPER.writeValueAsBytes(request.put("next", "2030-01-01T00:00:00Z"));
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();

@@ -185,22 +185,15 @@ public final class LockService implements Locks {
     BooleanSupplier isOver =
         () -> isObsolete.getAsBoolean() || System.nanoTime() - deadlineNanos > 0;
     ServiceGroup.Proposal proposal = group.begin(command.toBytes());
-    repeat(proposal, isOver, 1)
+    CompletionStage<Bytes> sent =
+        calls
+            .repeat(BACKOFF)
+            .unless(isOver)
+            .whileFailing(ReplicatedLogException.class::isInstance, proposal::send);
+    translated(sent.thenApply(LockAnswer::fromBytes))
         .whenComplete((answer, failure) -> proposal.end())
         .whenComplete((answer, failure) -> call.settle(answer, Failures.unwrap(failure)));
     return call;
-  }
-
-  private CompletionStage<LockAnswer> repeat(
-      ServiceGroup.Proposal proposal, BooleanSupplier isOver, int attempt) {
-    return proposal
-        .send()
-        .thenApply(LockAnswer::fromBytes)
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof ReplicatedLogException && !isOver.getAsBoolean()
-                    ? after(BACKOFF.after(attempt), () -> repeat(proposal, isOver, attempt + 1))
-                    : CompletableFuture.failedStage(unavailable(failure)));
   }
 
   <T> CompletionStage<T> after(Duration pause, Supplier<CompletionStage<T>> next) {
@@ -385,8 +378,8 @@ public final class LockService implements Locks {
     return group.read(query.toBytes(), () -> query.answer(new LockTable()));
   }
 
-  private static <T> CompletionStage<T> translated(CompletionStage<T> read) {
-    return read.exceptionallyCompose(
+  private static <T> CompletionStage<T> translated(CompletionStage<T> call) {
+    return call.exceptionallyCompose(
         failure -> CompletableFuture.failedStage(unavailable(failure)));
   }
 

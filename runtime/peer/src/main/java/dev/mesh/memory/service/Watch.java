@@ -26,34 +26,18 @@ import org.apache.pekko.stream.javadsl.Source;
  * A watch of one prefix: lists the existing entries, then reads later changes whenever {@link
  * IdleWatches} wakes it up. It asks for the changes since the listing's first page, so that it also
  * gets those made during the listing. Immutable; the stream holds the watch's position.
+ *
+ * @param replica answers queries without a majority; it holds only committed changes
+ * @param latestTotals reads the {@link MemoryTotals} with a majority
+ * @param idle is called only after a query has been answered
  */
-final class Watch {
-  private final MemoryService service;
-  private final Function<MemoryQuery, CompletionStage<Bytes>> replica;
-  private final Supplier<CompletionStage<Bytes>> latestTotals;
-  private final Supplier<IdleWatches> idle;
-  private final String namespace;
-  private final String prefix;
-
-  /**
-   * @param replica answers queries without a majority; it holds only committed changes
-   * @param latestTotals reads the {@link MemoryTotals} with a majority
-   * @param idle is called only after a query has been answered
-   */
-  Watch(
-      MemoryService service,
-      Function<MemoryQuery, CompletionStage<Bytes>> replica,
-      Supplier<CompletionStage<Bytes>> latestTotals,
-      Supplier<IdleWatches> idle,
-      String namespace,
-      String prefix) {
-    this.idle = idle;
-    this.service = service;
-    this.replica = replica;
-    this.latestTotals = latestTotals;
-    this.namespace = namespace;
-    this.prefix = prefix;
-  }
+record Watch(
+    MemoryService service,
+    Function<MemoryQuery, CompletionStage<Bytes>> replica,
+    Supplier<CompletionStage<Bytes>> latestTotals,
+    Supplier<IdleWatches> idle,
+    String namespace,
+    String prefix) {
 
   /** The position of a watch. */
   private sealed interface Position {}
