@@ -51,7 +51,7 @@ async function show() {
   main.replaceChildren();
   const view = await load(name, id);
   if (address !== location.hash) return;
-  parts = new Map([['/v1/health', [{ element: connection, render: healthBadge, renderProblem: problem }]]]);
+  parts = new Map([['/v1/health', [{ element: connection, render: healthBadge, renderProblem: problem }, release]]]);
   main.replaceChildren(el('div', view({ id: decode(id), query: new URLSearchParams(query), live })));
   document.title = `${main.querySelector('h1').textContent} · Mesh`;
   connect();
@@ -85,6 +85,12 @@ function live(path, render, renderProblem = problem) {
   parts.set(path, [...parts.get(path) ?? [], { element, render, renderProblem }]);
   return element;
 }
+
+const release = {
+  element: document.querySelector('#version'),
+  render: ({ version, commit }) => commit ? `${version} (${commit})` : version,
+  renderProblem: () => '',
+};
 
 const healthBadge = ({ status, peer }) =>
   status === 'ok' ? badge(['live from ', el('span', peer)], 'good') : badge(`${peer} is ${status}; its data may be old`, 'warn');

@@ -1,16 +1,16 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.Done;
+import dev.mesh.client.operator.GroupInfo;
+import dev.mesh.client.operator.Leaders;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,7 +51,7 @@ final class ConsensusCommand implements Runnable {
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
       @Parameters(paramLabel = "PEER", description = PEER) String peer) {
-    return change(mesh, group, "transfer", "to", peer);
+    return report(mesh, mesh.operator().transfer(group, peer));
   }
 
   @Command(
@@ -61,7 +61,7 @@ final class ConsensusCommand implements Runnable {
   void unpin(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group) {
-    mesh.printMessage(mesh.client().delete("/v1/consensus/" + Urls.encode(group) + "/transfer"));
+    mesh.print(mesh.operator().unpin(group));
   }
 
   @Command(
@@ -79,11 +79,7 @@ final class ConsensusCommand implements Runnable {
     if (undo == (zone != null)) {
       throw CliException.wrongUsage("give either a zone or --undo");
     }
-    String path = "/v1/consensus/leaders/zone";
-    mesh.printMessage(
-        undo
-            ? mesh.client().delete(path)
-            : mesh.client().put(path, Console.MAPPER.createObjectNode().put("zone", zone)));
+    mesh.print(mesh.operator().preferZone(Optional.ofNullable(zone)));
   }
 
   @Command(
@@ -92,21 +88,16 @@ final class ConsensusCommand implements Runnable {
       description =
           "Show the preferred zone, the pinned Raft groups, and the peers that leaders avoid.")
   void leaders(@Mixin ClientOptions mesh) {
-    JsonNode policy = mesh.client().get("/v1/consensus/leaders");
+    Reply<Leaders> answer = mesh.operator().leaders();
+    Leaders policy = answer.value();
     List<String> lines = new ArrayList<>();
-    lines.add("preferred zone: " + policy.path("preferredZone").asText("none"));
-    for (JsonNode pin : policy.path("pinned")) {
-      lines.add(
-          "pinned: Raft group %s to %s%s"
-              .formatted(
-                  pin.path("group").asText(),
-                  pin.path("peer").asText(),
-                  pin.path("suspended").asBoolean()
-                      ? " (suspended while that peer is avoided)"
-                      : ""));
+    lines.add("preferred zone: " + policy.preferredZone().orElse("none"));
+    for (Leaders.Pin pin : policy.pinned()) {
+      String note = pin.suspended() ? " (suspended while that peer is avoided)" : "";
+      lines.add("pinned: Raft group %s to %s%s".formatted(pin.group(), pin.peer(), note));
     }
-    policy.path("avoided").forEach(it -> lines.add("avoided: " + it.path("message").asText()));
-    mesh.print(policy, String.join("\n", lines));
+    policy.avoided().forEach(it -> lines.add("avoided: " + it.message()));
+    mesh.print(answer.json(), String.join("\n", lines));
   }
 
   @Command(
@@ -117,7 +108,7 @@ final class ConsensusCommand implements Runnable {
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
       @Parameters(paramLabel = "PEER", description = PEER) String peer) {
-    return change(mesh, group, "members", "add", peer);
+    return report(mesh, mesh.operator().add(group, peer));
   }
 
   @Command(
@@ -128,7 +119,7 @@ final class ConsensusCommand implements Runnable {
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
       @Parameters(paramLabel = "PEER", description = PEER) String peer) {
-    return change(mesh, group, "members", "remove", peer);
+    return report(mesh, mesh.operator().remove(group, peer));
   }
 
   @Command(
@@ -136,23 +127,20 @@ final class ConsensusCommand implements Runnable {
       mixinStandardHelpOptions = true,
       description = "List the peers that were caught lying in pBFT. --json includes the proofs.")
   void evidence(@Mixin ClientOptions mesh) {
-    JsonNode all = mesh.client().get("/v1/consensus/evidence");
-    if (mesh.json()) {
-      all.forEach(mesh.console()::print);
+    List<Reply<GroupInfo.Evidence>> all = mesh.operator().evidence();
+    if (all.isEmpty() && !mesh.json()) {
+      mesh.console().print("no evidence against any peer");
       return;
     }
-    String[] columns = {"time", "accused", "kind", "reporter", "verified", "detail"};
-    Table table = new Table(columns);
-    all.forEach(it -> table.row(Stream.of(columns).map(name -> it.path(name).asText()).toArray()));
-    mesh.console()
-        .print(all.isEmpty() ? "no evidence against any peer" : String.join("\n", table.lines()));
+    mesh.print(
+        all,
+        new Table("time", "accused", "kind", "reporter", "verified", "detail"),
+        it ->
+            List.of(it.time(), it.accused(), it.kind(), it.reporter(), it.verified(), it.detail()));
   }
 
-  private static int change(
-      ClientOptions mesh, String group, String route, String field, String peer) {
-    ObjectNode body = Console.MAPPER.createObjectNode().put(field, peer);
-    JsonNode answer = mesh.client().post("/v1/consensus/" + Urls.encode(group) + "/" + route, body);
-    mesh.printMessage(answer);
-    return answer.path("outcome").asText().equals("learner") ? ExitCode.TIMED_OUT : ExitCode.DONE;
+  private static int report(ClientOptions mesh, Reply<Done.GroupChange> change) {
+    mesh.print(change);
+    return change.value().outcome().equals("learner") ? ExitCode.TIMED_OUT : ExitCode.DONE;
   }
 }

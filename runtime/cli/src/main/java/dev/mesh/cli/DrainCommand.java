@@ -1,9 +1,6 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
-import dev.mesh.client.Urls;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,7 +23,6 @@ final class DrainCommand implements Runnable {
 
   @Override
   public void run() {
-    ObjectNode body = Console.MAPPER.createObjectNode().put("undo", undo);
-    mesh.printMessage(mesh.client().post("/v1/peers/" + Urls.encode(peer) + "/drain", body));
+    mesh.print(mesh.operator().drain(peer, !undo));
   }
 }

@@ -1,15 +1,14 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.EventStream;
 import dev.mesh.persistence.Failures;
 import java.io.IOException;
-import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,8 +40,17 @@ final class EventsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    String path = "/v1/events?follow=" + follow + (after == null ? "" : "&after=" + after);
-    EventStream stream = new EventStream(mesh.client(), path, this::print);
+    EventStream stream =
+        mesh.operator()
+            .events(
+                Optional.ofNullable(after),
+                follow,
+                it ->
+                    mesh.print(
+                        it.json(), TIME.format(it.value().time()) + "  " + it.value().text()),
+                it ->
+                    mesh.print(
+                        it.json(), it.value().missed() + " older events are no longer kept"));
     if (follow) {
       stream.follow(mesh.console()::report);
     }
@@ -51,16 +59,6 @@ final class EventsCommand implements Callable<Integer> {
       return ExitCode.DONE;
     } catch (IOException e) {
       throw new CliException(ExitCode.FAILED, "the connection broke: " + Failures.describe(e));
-    }
-  }
-
-  private void print(String event, ObjectNode data) {
-    if (event.equals("missed")) {
-      mesh.print(
-          data, "%s older events are no longer kept".formatted(data.path("missed").asText()));
-    } else {
-      String time = mesh.json() ? "" : TIME.format(Instant.parse(data.path("time").asText()));
-      mesh.print(data, time + "  " + data.path("text").asText());
     }
   }
 }

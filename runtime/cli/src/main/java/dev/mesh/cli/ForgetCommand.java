@@ -1,11 +1,7 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
-import dev.mesh.client.Urls;
 import java.util.List;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,8 +24,6 @@ final class ForgetCommand implements Runnable {
 
   @Override
   public void run() {
-    String ids = peers.stream().map(Urls::encode).collect(Collectors.joining(","));
-    ObjectNode empty = Console.MAPPER.createObjectNode();
-    mesh.printMessage(mesh.client().post("/v1/peers/" + ids + "/forget", empty));
+    mesh.print(mesh.operator().forget(peers));
   }
 }

@@ -1,15 +1,15 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.Done;
+import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.client.operator.RemoteOperator;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -48,24 +48,21 @@ final class LeaveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    MeshClient client = mesh.client();
-    String answering = client.get("/v1/health").path("peer").asText();
-    String leaving = peer == null ? answering : peer;
-    JsonNode answer =
-        client.post(
-            "/v1/peers/" + Urls.encode(leaving) + "/leave", Console.MAPPER.createObjectNode());
-    String id = answer.path("peer").asText();
+    RemoteOperator client = mesh.operator();
+    String answering = client.health().value().peer();
+    Reply<Done.PeerChange> answer = client.leave(peer == null ? answering : peer);
+    String id = answer.value().peer();
     if (!mesh.json()) {
-      mesh.printMessage(answer);
+      mesh.print(answer);
     }
     boolean left = awaitLeft(client, id, answering);
     mesh.print(
-        ((ObjectNode) answer).put("state", left ? "left" : "leaving"),
+        ((ObjectNode) answer.json()).put("state", left ? "left" : "leaving"),
         id + (left ? " has left the mesh" : " has not left the mesh within " + wait));
     return left ? ExitCode.DONE : ExitCode.TIMED_OUT;
   }
 
-  private boolean awaitLeft(MeshClient client, String id, String answering) {
+  private boolean awaitLeft(RemoteOperator client, String id, String answering) {
     long start = System.nanoTime();
     while (System.nanoTime() - start < wait.toNanos()) {
       if (hasLeft(client, id, answering)) {
@@ -80,14 +77,11 @@ final class LeaveCommand implements Callable<Integer> {
    * Returns whether the peer has left. A peer that has left also stops. So if this command was
    * talking to the leaving peer and now gets no answer from any peer, the leave counts as complete.
    */
-  private static boolean hasLeft(MeshClient client, String id, String answering) {
+  private static boolean hasLeft(RemoteOperator client, String id, String answering) {
     try {
-      for (JsonNode known : client.get("/v1/peers")) {
-        if (known.path("id").asText().equals(id)) {
-          return known.path("status").asText().equals("left");
-        }
-      }
-      return true;
+      return client.peers().stream()
+          .map(Reply::value)
+          .noneMatch(it -> it.id().equals(id) && !it.status().equals(PeerInfo.LEFT));
     } catch (ClientException e) {
       return id.equals(answering) && ExitCode.of(e) == ExitCode.NO_QUORUM;
     }

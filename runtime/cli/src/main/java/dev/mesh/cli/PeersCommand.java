@@ -1,13 +1,13 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Table;
-import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.operator.PeerInfo;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -21,15 +21,6 @@ final class PeersCommand implements Runnable {
 
   @Override
   public void run() {
-    JsonNode peers = mesh.client().get("/v1/peers");
-    if (mesh.json()) {
-      peers.forEach(mesh.console()::print);
-    } else {
-      table(peers).lines().forEach(mesh.console()::print);
-    }
-  }
-
-  private static Table table(JsonNode peers) {
     Table table =
         new Table(
             "id",
@@ -41,37 +32,24 @@ final class PeersCommand implements Runnable {
             "neighbours",
             "capabilities",
             "load");
-    for (JsonNode peer : peers) {
-      String capabilities = list(peer.path("capabilities"));
-      String neighbours = list(peer.path("neighbours"));
-      JsonNode reputation = peer.path("reputation");
-      String load =
-          peer.path("load").properties().stream()
-              .map(entry -> entry.getKey() + "=" + number(entry.getValue().asDouble()))
-              .collect(Collectors.joining(" "));
-      table.row(
-          peer.path("id").asText(),
-          peer.path("address").asText(),
-          TaskText.orDash(peer.path("zone")),
-          status(peer),
-          peer.has("latencyMs") ? number(peer.path("latencyMs").asDouble()) + " ms" : "-",
-          reputation.isNumber() ? number(reputation.asDouble()) : "-",
-          neighbours.isEmpty() ? "-" : neighbours,
-          capabilities.isEmpty() ? "-" : capabilities,
-          load.isEmpty() ? "-" : load);
-    }
-    return table;
+    mesh.print(mesh.operator().peers(), table, PeersCommand::row);
   }
 
-  private static String status(JsonNode peer) {
-    String status = peer.path("status").asText();
-    return peer.has("why") ? status + " (" + peer.path("why").asText() + ")" : status;
-  }
-
-  private static String list(JsonNode texts) {
-    return StreamSupport.stream(texts.spliterator(), false)
-        .map(JsonNode::asText)
-        .collect(Collectors.joining(","));
+  private static List<String> row(PeerInfo peer) {
+    List<String> load = new ArrayList<>();
+    peer.load().forEach((name, value) -> load.add(name + "=" + number(value)));
+    return Stream.of(
+            peer.id(),
+            peer.address(),
+            peer.zone(),
+            peer.status() + peer.why().map(why -> " (" + why + ")").orElse(""),
+            peer.latencyMs().map(millis -> number(millis) + " ms").orElse(""),
+            peer.reputation().map(PeersCommand::number).orElse(""),
+            String.join(",", peer.neighbours()),
+            String.join(",", peer.capabilities()),
+            String.join(" ", load))
+        .map(cell -> cell.isEmpty() ? "-" : cell)
+        .toList();
   }
 
   /** Formats a number with at most two decimal places. */

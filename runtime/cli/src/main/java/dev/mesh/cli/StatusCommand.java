@@ -10,10 +10,18 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.Table;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.GroupInfo;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.client.operator.RemoteOperator;
+import dev.mesh.client.operator.Status;
+import dev.mesh.client.operator.Status.Findings;
+import dev.mesh.client.operator.Upgrade;
 import dev.mesh.protocols.Plural;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -23,8 +31,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,7 +52,7 @@ import picocli.CommandLine.Option;
     })
 final class StatusCommand implements Callable<Integer> {
   private static final Map<String, Integer> EXIT_CODES =
-      Map.of("healthy", ExitCode.DONE, "degraded", ExitCode.FAILED);
+      Map.of(Findings.HEALTHY, ExitCode.DONE, Findings.DEGRADED, ExitCode.FAILED);
 
   private static final long WATCH_PAUSE_MILLIS = 2_000;
 
@@ -54,7 +63,7 @@ final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    MeshClient client = mesh.client();
+    RemoteOperator client = mesh.operator();
     return watch ? watch(client, mesh.console()) : report(client, mesh.console());
   }
 
@@ -62,7 +71,7 @@ final class StatusCommand implements Callable<Integer> {
    * Reports until the output is closed. Continues while no peer answers, for example during a
    * restart.
    */
-  private int watch(MeshClient client, Console console) {
+  private int watch(RemoteOperator client, Console console) {
     while (!console.isClosed()) {
       try {
         report(client, console);
@@ -85,212 +94,222 @@ final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  private int report(MeshClient client, Console console) {
-    ObjectNode status = (ObjectNode) client.get("/v1/health");
-    boolean starting = status.path("status").asText().equals("starting");
-    JsonNode peers = client.get("/v1/peers");
-    status.put("peersUp", count(peers, "up"));
-    status.put("peers", peers.size() - count(peers, "left"));
-    JsonNode diagnosis = getIfPossible(client, "/v1/status");
-    // A peer whose ledger has stalled never ends its start, so it must report all the same.
-    starting &= !diagnosis.path("alerts").findValuesAsText("type").contains("stalled-ledger");
-    if (starting) {
-      diagnosis = MissingNode.getInstance();
+  /**
+   * The answers of one report. A peer that starts has no status, upgrade or groups.
+   *
+   * @param peers all peers that have not left
+   */
+  private record Report(
+      Reply<Health> health,
+      List<PeerInfo> peers,
+      Optional<Reply<Status>> status,
+      Optional<Reply<Upgrade>> upgrade,
+      Optional<List<Reply<GroupInfo>>> groups) {
+
+    static Report read(RemoteOperator client) {
+      Reply<Health> health = client.health();
+      List<PeerInfo> peers =
+          client.peers().stream()
+              .map(Reply::value)
+              .filter(it -> !it.status().equals(PeerInfo.LEFT))
+              .toList();
+      Optional<Reply<Status>> status = ifPossible(client::status);
+      // A peer whose ledger has stalled never ends its start, so it must report all the same.
+      boolean isStalled =
+          status.stream()
+              .flatMap(it -> it.value().alerts().listed().stream())
+              .anyMatch(it -> it.type().equals(Alert.STALLED_LEDGER));
+      return health.value().status().equals(Health.STARTING) && !isStalled
+          ? new Report(health, peers, Optional.empty(), Optional.empty(), Optional.empty())
+          : new Report(
+              health, peers, status, ifPossible(client::upgrade), ifPossible(client::groups));
     }
-    if (diagnosis.isObject()) {
-      status.setAll((ObjectNode) diagnosis);
-    }
-    if (diagnosis.has("shards")) { // one entry for each peer that has answered just now
-      status.put("peersUp", countUpAmong(peers, diagnosis.get("shards")));
-    }
-    JsonNode upgrade = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/upgrade");
-    if (upgrade.isObject()) {
-      status.set("upgrade", upgrade);
-    }
-    JsonNode groups = starting ? MissingNode.getInstance() : getIfPossible(client, "/v1/consensus");
-    if (!status.hasNonNull("leader") && status.has("verdict")) {
-      directoryLeader(groups).ifPresent(leader -> status.set("leader", leader));
-    }
-    if (mesh.json()) {
-      if (groups.isArray()) {
-        status.set("groups", groups);
+
+    private static <T> Optional<T> ifPossible(Supplier<T> request) {
+      try {
+        return Optional.of(request.get());
+      } catch (ClientException e) {
+        return Optional.empty();
       }
-      console.print(status);
-    } else {
-      beginReport(console);
-      print(status, console);
-      BacklogText.kinds(status.path("tasks")).forEach(console::print);
-      printShards(status.path("shards"), console);
-      print(groups, "Raft", List.of("leader", "term", "commit", "applied", "lag"), console);
-      print(groups, "pBFT", List.of("primary", "view", "commit", "applied", "tolerates"), console);
     }
-    return EXIT_CODES.getOrDefault(diagnosis.path("verdict").asText(), ExitCode.NO_QUORUM);
+
+    Optional<Findings> findings() {
+      return status.map(it -> it.value().findings());
+    }
+
+    /** The failure detector takes seconds to suspect a peer, so its word alone is not enough. */
+    long peersUp() {
+      Optional<List<String>> answering =
+          findings().map(it -> it.shards().stream().map(Status.Shards::peer).toList());
+      return peers.stream()
+          .filter(peer -> peer.status().equals(PeerInfo.UP))
+          .filter(peer -> answering.map(ids -> ids.contains(peer.id())).orElse(true))
+          .count();
+    }
+
+    Optional<String> leader() {
+      return health
+          .value()
+          .leader()
+          .or(() -> status.flatMap(any -> groups).flatMap(StatusCommand::directoryLeader));
+    }
+
+    JsonNode json() {
+      ObjectNode json = (ObjectNode) health.json();
+      json.put("peersUp", peersUp()).put("peers", peers.size());
+      status.ifPresent(it -> json.setAll((ObjectNode) it.json()));
+      upgrade.ifPresent(it -> json.set("upgrade", it.json()));
+      leader().ifPresent(it -> json.put("leader", it));
+      groups.ifPresent(
+          all -> json.putArray("groups").addAll(all.stream().map(Reply::json).toList()));
+      return json;
+    }
   }
 
   /** Finds the leader of Raft group 0, which a peer's health names only if it has a replica. */
-  static Optional<JsonNode> directoryLeader(JsonNode groups) {
-    return groups
-        .valueStream()
-        .filter(it -> it.path("protocol").asText().equals("raft"))
-        .filter(it -> it.path("group").asText().equals("0") && it.hasNonNull("leader"))
-        .map(it -> it.get("leader"))
-        .findFirst();
+  static Optional<String> directoryLeader(List<Reply<GroupInfo>> groups) {
+    return groups.stream()
+        .map(Reply::value)
+        .filter(it -> it.protocol().equals(GroupInfo.RAFT) && it.group().equals("0"))
+        .findFirst()
+        .flatMap(GroupInfo::leader);
   }
 
-  private static long count(JsonNode peers, String status) {
-    return StreamSupport.stream(peers.spliterator(), false)
-        .filter(peer -> peer.path("status").asText().equals(status))
-        .count();
+  private int report(RemoteOperator client, Console console) {
+    Report report = Report.read(client);
+    if (mesh.json()) {
+      console.print(report.json());
+    } else {
+      beginReport(console);
+      printSummary(report, console);
+      report.status().ifPresent(it -> printDetails(it.value(), console));
+      report.groups().ifPresent(it -> printGroups(it, console));
+    }
+    return report.findings().map(it -> EXIT_CODES.get(it.verdict())).orElse(ExitCode.NO_QUORUM);
   }
 
-  /** The failure detector takes seconds to suspect a peer, so its word alone is not enough. */
-  private static long countUpAmong(JsonNode peers, JsonNode answers) {
-    List<String> answering = answers.findValuesAsText("peer");
-    return peers
-        .valueStream()
-        .filter(peer -> peer.path("status").asText().equals("up"))
-        .filter(peer -> answering.contains(peer.path("id").asText()))
-        .count();
-  }
-
-  /** Sends a GET request. Returns Jackson's {@code MissingNode} if the peer cannot answer. */
-  private static JsonNode getIfPossible(MeshClient client, String path) {
-    try {
-      return client.get(path);
-    } catch (ClientException e) {
-      return MissingNode.getInstance();
+  private void printSummary(Report report, Console console) {
+    Health health = report.health().value();
+    Optional<Status> status = report.status().map(Reply::value);
+    console.print("status  " + status.map(StatusCommand::verdict).orElse(health.status()));
+    console.print("peer    " + health.peer());
+    String commit = health.commit().map(it -> " (" + it + ")").orElse("");
+    health.version().ifPresent(version -> console.print("version " + version + commit));
+    console.print("leader  " + report.leader().orElse("-"));
+    console.print("peers   %s up of %s".formatted(report.peersUp(), report.peers().size()));
+    report.upgrade().ifPresent(it -> printUpgrade(it.value(), console));
+    status.ifPresent(it -> BacklogText.summary(tasks(it)).forEach(console::print));
+    if (!health.status().equals(Health.OK)) { // otherwise the detail is among the problems
+      health.detail().ifPresent(detail -> console.print("detail  " + detail));
     }
   }
 
-  private void print(ObjectNode status, Console console) {
-    console.print("status  " + verdict(status));
-    console.print("peer    " + status.path("peer").asText());
-    console.print("leader  " + TaskText.orDash(status.path("leader")));
-    console.print("peers   %s up of %s".formatted(status.get("peersUp"), status.get("peers")));
-    if (status.has("upgrade")) {
-      printUpgrade(status.get("upgrade"), console);
-    }
-    if (status.has("verdict")) {
-      BacklogText.summary(status.path("tasks")).forEach(console::print);
-    }
-    if (status.has("detail") && !status.path("status").asText().equals("ok")) { // else a problem
-      console.print("detail  " + status.path("detail").asText());
-    }
-    print("problems", status.path("problems"), console);
-    print("warnings", status.path("warnings"), console);
-    AlertText.lines(status, mesh::withAddress).forEach(console::print);
-    if (status.has("safeToStopOne")) {
-      console.print("");
-      console.print(
-          "safe to stop one more peer: "
-              + (status.path("safeToStopOne").asBoolean()
-                  ? "yes"
-                  : "no, because " + status.path("notSafeBecause").asText()));
-    }
+  private static JsonNode tasks(Status status) {
+    return status.tasks().map(JsonNode.class::cast).orElse(MissingNode.getInstance());
   }
 
-  private static String verdict(ObjectNode status) {
-    String verdict = status.path("verdict").asText(status.path("status").asText());
-    boolean isNearlyFull =
-        status.at("/tasks/all/usedShare").asDouble() >= TaskCounts.Kind.NEARLY_FULL;
-    if (!verdict.equals("healthy")) {
+  private static String verdict(Status status) {
+    String verdict = status.findings().verdict();
+    if (!verdict.equals(Findings.HEALTHY)) {
       return verdict;
-    } else if (isNearlyFull) {
+    } else if (tasks(status).at("/all/usedShare").asDouble() >= TaskCounts.Kind.NEARLY_FULL) {
       return "healthy, but the backlog is nearly full";
     }
-    return AlertText.count(status) > 0 ? "healthy, but the work needs attention" : verdict;
-  }
-
-  private void print(String title, JsonNode findings, Console console) {
-    if (!findings.isEmpty()) {
-      console.print("");
-      console.print(title);
-      for (JsonNode finding : findings) {
-        console.print("  " + finding.path("what").asText());
-        console.print("    -> " + mesh.withAddress(finding.path("remedy").asText()));
-      }
-    }
-  }
-
-  private static void print(JsonNode all, String protocol, List<String> fields, Console console) {
-    List<JsonNode> groups =
-        all.valueStream()
-            .filter(it -> it.path("protocol").asText().equalsIgnoreCase(protocol))
-            .toList();
-    if (groups.isEmpty()) {
-      return;
-    }
-    Table table = new Table(cells(protocol + " group", fields.stream(), "others"));
-    for (JsonNode group : groups) {
-      String name = nameOf(group, groups);
-      table.row(
-          (Object[])
-              cells(
-                  name,
-                  fields.stream().map(field -> TaskText.orDash(group.path(field))),
-                  others(group)));
-    }
-    console.print("");
-    table.lines().forEach(console::print);
-  }
-
-  /** Returns a group's name or number. Several ledgers share a name, so they get both. */
-  private static String nameOf(JsonNode group, List<JsonNode> all) {
-    String number = group.path("group").asText();
-    String name = group.path("name").asText(number);
-    boolean isShared = all.stream().filter(it -> it.path("name").asText().equals(name)).count() > 1;
-    return isShared ? "%s (%s)".formatted(name, number) : name;
-  }
-
-  private static void printShards(JsonNode peers, Console console) {
-    if (!peers.isEmpty()) {
-      Table table = new Table("shards at", "ledgers", "hash", "schedules");
-      for (JsonNode peer : peers) {
-        table.row(
-            peer.path("peer").asText(),
-            peer.path("ledgers").asInt(),
-            peer.path("hash").asInt(),
-            peer.path("schedules").asInt());
-      }
-      console.print("");
-      table.lines().forEach(console::print);
-    }
+    return status.alerts().count() > 0 ? "healthy, but the work needs attention" : verdict;
   }
 
   /** Prints the feature level, and how many peers run each build. */
-  private void printUpgrade(JsonNode upgrade, Console console) {
-    String hold = upgrade.path("held").asBoolean() ? ", held until 'mesh upgrade --release'" : "";
-    console.print("level   " + upgrade.path("level") + mesh.withAddress(hold));
+  private void printUpgrade(Upgrade upgrade, Console console) {
+    String hold = upgrade.held() ? ", held until 'mesh upgrade --release'" : "";
+    console.print("level   " + upgrade.level() + mesh.withAddress(hold));
     Map<String, Integer> counts = new TreeMap<>();
-    upgrade
-        .path("peers")
-        .forEach(it -> counts.merge(it.path("build").asText("not reported"), 1, Integer::sum));
+    upgrade.peers().forEach(it -> counts.merge(it.build().orElse("not reported"), 1, Integer::sum));
     List<String> builds = new ArrayList<>();
     counts.forEach(
         (build, count) -> builds.add("%s (%s)".formatted(build, Plural.of(count, "peer"))));
     console.print("builds  " + String.join(", ", builds));
   }
 
-  private static String[] cells(String first, Stream<String> middle, String last) {
-    return Stream.of(Stream.of(first), middle, Stream.of(last))
-        .flatMap(it -> it)
-        .toArray(String[]::new);
+  private void printDetails(Status status, Console console) {
+    Findings findings = status.findings();
+    print("problems", findings.problems(), console);
+    print("warnings", findings.warnings(), console);
+    AlertText.lines(status, mesh::withAddress).forEach(console::print);
+    console.print("");
+    console.print(
+        "safe to stop one more peer: "
+            + findings.notSafeBecause().map(why -> "no, because " + why).orElse("yes"));
+    BacklogText.kinds(tasks(status)).forEach(console::print);
+    Table shards = new Table("shards at", "ledgers", "hash", "schedules");
+    findings.shards().forEach(it -> shards.row(it.peer(), it.ledgers(), it.hash(), it.schedules()));
+    printUnlessEmpty(shards, console);
   }
 
-  /**
-   * Lists the members other than the leader or primary, and notes anything unusual about each
-   * member.
-   */
-  private static String others(JsonNode group) {
-    List<String> others = new ArrayList<>();
-    for (JsonNode member : group.path("members")) {
-      if (!member.path("id").equals(group.path(group.has("primary") ? "primary" : "leader"))) {
-        String role = member.path("voter").asBoolean() ? "" : " learner";
-        String silence = member.path("reachable").asBoolean() ? "" : " silent";
-        String damage = member.path("role").asText().equals("unreadable") ? " unreadable" : "";
-        others.add(member.path("id").asText() + role + silence + damage);
+  private void print(String title, List<Finding> findings, Console console) {
+    if (!findings.isEmpty()) {
+      console.print("");
+      console.print(title);
+      for (Finding finding : findings) {
+        console.print("  " + finding.what());
+        console.print("    -> " + mesh.withAddress(finding.remedy()));
       }
     }
-    return String.join(", ", others);
+  }
+
+  private static void printGroups(List<Reply<GroupInfo>> answers, Console console) {
+    List<GroupInfo> all = answers.stream().map(Reply::value).toList();
+    Table raft = new Table("Raft group", "leader", "term", "commit", "applied", "lag", "others");
+    Table pbft =
+        new Table("pBFT group", "primary", "view", "commit", "applied", "tolerates", "others");
+    for (GroupInfo it : all) {
+      if (it.protocol().equals(GroupInfo.RAFT)) {
+        raft.row(row(it, all, it.leader(), it.term(), it.lag()));
+      } else if (it.protocol().equals(GroupInfo.PBFT)) {
+        pbft.row(row(it, all, it.primary(), it.view(), it.tolerates()));
+      }
+    }
+    printUnlessEmpty(raft, console);
+    printUnlessEmpty(pbft, console);
+  }
+
+  private static Object[] row(
+      GroupInfo group,
+      List<GroupInfo> all,
+      Optional<String> head,
+      Optional<Long> epoch,
+      Optional<Long> margin) {
+    List<String> cells = new ArrayList<>(List.of(nameOf(group, all)));
+    Stream.of(head, epoch, group.commit(), group.applied(), margin)
+        .forEach(it -> cells.add(it.map(Object::toString).orElse("-")));
+    cells.add(
+        group.members().stream()
+            .filter(it -> !head.equals(Optional.of(it.id())))
+            .map(StatusCommand::describe)
+            .collect(Collectors.joining(", ")));
+    return cells.toArray();
+  }
+
+  /** Returns a group's name or number. Several ledgers share a name, so they get both. */
+  private static String nameOf(GroupInfo group, List<GroupInfo> all) {
+    Stream<GroupInfo> namesakes =
+        all.stream()
+            .filter(it -> it.name().equals(group.name()) && it.protocol().equals(group.protocol()));
+    String number = namesakes.count() > 1 ? " (" + group.group() + ")" : "";
+    return group.name().map(name -> name + number).orElse(group.group());
+  }
+
+  /** Names a member, and notes anything unusual about it. */
+  private static String describe(GroupInfo.Member member) {
+    return member.id()
+        + (member.voter() ? "" : " learner")
+        + (member.reachable() ? "" : " silent")
+        + (member.role().equals(Optional.of("unreadable")) ? " unreadable" : "");
+  }
+
+  private static void printUnlessEmpty(Table table, Console console) {
+    if (table.lines().size() > 1) {
+      console.print("");
+      table.lines().forEach(console::print);
+    }
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.Release;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.events.PeerMode;
 import dev.mesh.protocols.PeerId;
@@ -135,9 +136,12 @@ class MainTest extends CommandTest {
     assertEquals(1, status.path("peersUp").asInt());
     assertEquals("healthy", status.path("verdict").asText());
     assertTrue(status.path("safeToStopOne").asBoolean());
+    assertEquals(Release.version(), status.path("version").asText());
     peer.become(PeerMode.STARTING);
     assertEquals(3, mesh("status"));
-    assertTrue(printed().contains("waiting for 2 of 3 peers"));
+    String starting = printed();
+    assertTrue(starting.contains("waiting for 2 of 3 peers"), starting);
+    assertTrue(starting.contains("\nversion " + Release.describe() + "\n"), starting);
   }
 
   @Test

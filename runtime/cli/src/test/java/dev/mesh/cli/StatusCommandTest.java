@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.GroupInfo;
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -11,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class StatusCommandTest {
   private static Optional<String> leaderIn(String groups) throws IOException {
     JsonNode json = Console.MAPPER.readTree(groups.replace('\'', '"'));
-    return StatusCommand.directoryLeader(json).map(JsonNode::asText);
+    return StatusCommand.directoryLeader(Reply.each(json, GroupInfo.class));
   }
 
   @Test

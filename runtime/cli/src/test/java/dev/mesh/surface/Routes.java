@@ -349,6 +349,7 @@ final class Routes {
     both("GET /v1/upgrade");
     both("DELETE /v1/upgrade/hold");
     samples.ok("POST /v1/tasks/{id=a}/discard");
+    peer.call("POST /v1/tasks/{id=unknown}/discard").expect(404);
     samples.ok("POST /v1/peers/{id=a}/leave");
     samples.ok("POST /v1/peers/{id=a,b}/forget");
     samples.ok("POST /v1/consensus/{group=0}/members", "{'add':'a'}");

@@ -27,12 +27,15 @@ import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Directory;
+import dev.mesh.protocols.directory.Discard;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -52,7 +55,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * blocks. Tests override calls.
  */
 public class Operator {
-  private static final long COUNTS_SECONDS = 2;
+  private static final long QUICK_SECONDS = 2;
   private static final String PBFT_REMEDY =
       "; ask another replica, or choose the pBFT groups with --pbft";
 
@@ -72,11 +75,14 @@ public class Operator {
    * empty unless all ledgers answer within two seconds.
    */
   public static CompletionStage<Optional<TaskCounts>> countsIfQuick(Optional<Tasks> tasks) {
-    return tasks
-        .map(it -> it.counts().handle((counts, failure) -> Optional.ofNullable(counts)))
+    return ifQuick(tasks.map(Tasks::counts));
+  }
+
+  private static <T> CompletionStage<Optional<T>> ifQuick(Optional<CompletionStage<T>> read) {
+    return read.map(it -> it.handle((value, failure) -> Optional.ofNullable(value)))
         .orElse(CompletableFuture.completedStage(Optional.empty()))
         .toCompletableFuture()
-        .completeOnTimeout(Optional.empty(), COUNTS_SECONDS, TimeUnit.SECONDS);
+        .completeOnTimeout(Optional.empty(), QUICK_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Finds out what is wrong with the mesh within seconds, also without a majority. */
@@ -144,10 +150,28 @@ public class Operator {
     return raft()
         .overview()
         .thenApply(groups -> DiscardCheck.discardOf(task, directory(), groups))
+        .thenCompose(it -> it.map(CompletableFuture::completedStage).orElseGet(() -> refuse(task)))
         .thenCompose(
             it ->
                 propose(new DirectoryCommand.DiscardTask(it))
                     .thenApply(done -> Outcomes.discarded(it)));
+  }
+
+  /** Says why a task needs no discard. A stopped ledger may keep the look-up from an answer. */
+  private CompletionStage<Discard> refuse(String task) {
+    return ifQuick(
+            peer().lifecycle().tasks().map(it -> it.get(task).handle((view, failure) -> failure)))
+        .thenApply(
+            failure -> {
+              if (failure.map(Failures::unwrap).orElse(null) instanceof TasksException it
+                  && it.code() == TasksException.Code.NOT_FOUND) {
+                throw it;
+              }
+              throw new GroupChangeException(
+                  CONFLICT,
+                  "task '%s' has stopped no ledger, so nothing was done; 'mesh status' names such tasks; to end any other task: mesh cancel %s"
+                      .formatted(task, ShellWords.operand(task)));
+            });
   }
 
   /**

@@ -1,7 +1,7 @@
 package dev.mesh.http;
 
-import dev.mesh.client.Release;
 import dev.mesh.client.operator.Alerts;
+import dev.mesh.client.operator.Health;
 import dev.mesh.client.operator.Status;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -52,14 +52,12 @@ final class StatusRoutes {
         .thenCompose(status -> status);
   }
 
-  private static Response status(Diagnosis diagnosis, Optional<TaskCounts> counts, Alerts alerts) {
+  private Response status(Diagnosis diagnosis, Optional<TaskCounts> counts, Alerts alerts) {
+    Health own = mesh.health();
+    Status.Findings findings = Status.Findings.of(diagnosis);
     return JsonResponses.ok(
         Wire.write(
             new Status(
-                Status.Findings.of(diagnosis),
-                counts.map(CountsJson::brief),
-                alerts,
-                Optional.of(Release.version()),
-                Release.commit())));
+                findings, counts.map(CountsJson::brief), alerts, own.version(), own.commit())));
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.cli.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,36 +14,30 @@ public final class AlertText {
 
   private AlertText() {}
 
-  /** Returns the number of all alerts, listed or not. */
-  public static int count(JsonNode status) {
-    return status.path("alerts").size() + status.path("moreAlerts").asInt();
-  }
-
   /**
    * Returns no line at all if there is nothing to say.
    *
    * @param hints completes the commands in a remedy
    */
-  public static List<String> lines(JsonNode status, UnaryOperator<String> hints) {
+  public static List<String> lines(Status status, UnaryOperator<String> hints) {
     List<String> lines = new ArrayList<>();
     Map<String, Integer> seen = new HashMap<>();
-    int more = count(status);
-    List<String> problems = status.path("problems").findValuesAsText("what");
-    for (JsonNode alert : status.path("alerts")) {
-      if (problems.contains(alert.path("what").asText())) {
+    int more = status.alerts().count();
+    for (Alert alert : status.alerts().listed()) {
+      if (alert.type().equals(Alert.STALLED_LEDGER)) {
         more--; // printed as a problem
-      } else if (seen.merge(alert.path("type").asText(), 1, Integer::sum) <= MAX_OF_TYPE) {
-        lines.add("  " + alert.path("what").asText());
-        lines.add("    -> " + hints.apply(alert.path("remedy").asText()));
+      } else if (seen.merge(alert.type(), 1, Integer::sum) <= MAX_OF_TYPE) {
+        lines.add("  " + alert.what());
+        lines.add("    -> " + hints.apply(alert.remedy()));
         more--;
       }
     }
     if (more > 0) {
       lines.add("  and %d more; --json lists up to 25 of each type".formatted(more));
     }
-    List<String> unchecked =
-        status.path("uncheckedAlerts").valueStream().map(JsonNode::asText).toList();
-    if (!unchecked.isEmpty() && status.has("tasks")) { // without counts, another line says so
+    List<String> unchecked = status.alerts().unchecked();
+    if (!unchecked.isEmpty()
+        && status.tasks().isPresent()) { // without counts, another line says so
       lines.add("  not checked, for lack of an answer: " + String.join(", ", unchecked));
     }
     if (!lines.isEmpty()) {

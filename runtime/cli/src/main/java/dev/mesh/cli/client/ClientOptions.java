@@ -3,6 +3,9 @@ package dev.mesh.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.Done;
+import dev.mesh.client.operator.RemoteOperator;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -63,17 +67,28 @@ public final class ClientOptions {
     return Console.of(command);
   }
 
-  /**
-   * Prints the field {@code message} of a peer's answer, or the whole answer if {@code --json} is
-   * given.
-   */
-  public void printMessage(JsonNode answer) {
-    print(answer, withAddress(answer.path("message").asText()));
+  /** Prints the message about a change, or the whole answer if {@code --json} is given. */
+  public void print(Reply<? extends Done> answer) {
+    print(answer.json(), withAddress(answer.value().message()));
+  }
+
+  /** Prints a table with a row for each answer, or the answers if {@code --json} is given. */
+  public <T> void print(List<Reply<T>> answers, Table table, Function<T, List<?>> row) {
+    if (json) {
+      answers.forEach(it -> console().print(it.json()));
+    } else {
+      answers.forEach(it -> table.row(row.apply(it.value()).toArray()));
+      table.lines().forEach(console()::print);
+    }
   }
 
   /** Prints {@code object} if {@code --json} is given, and {@code text} otherwise. */
   public void print(JsonNode object, String text) {
     console().print(json, object, text);
+  }
+
+  public RemoteOperator operator() {
+    return new RemoteOperator(client());
   }
 
   /** Returns a client that fails at once if no peer can answer. */

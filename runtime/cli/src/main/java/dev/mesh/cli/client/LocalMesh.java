@@ -1,10 +1,11 @@
 package dev.mesh.cli.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigValueFactory;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
@@ -199,8 +200,7 @@ public final class LocalMesh {
 
   private static boolean isReady(Member member) {
     try {
-      JsonNode health = member.client().get("/v1/health");
-      return health.path("status").asText().equals("ok");
+      return new RemoteOperator(member.client()).health().value().status().equals(Health.OK);
     } catch (ClientException e) {
       return false;
     }

@@ -7,8 +7,7 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.protocols.Plural;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,39 +46,23 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    MeshClient client = mesh.client(Duration.ofSeconds(20), Backups.TIMEOUT.multipliedBy(2));
-    byte[] pbft = downloadPbft(client);
-    Manifest manifest =
-        Console.MAPPER.treeToValue(client.post("/v1/backups", new byte[0]), Manifest.class);
-    String path = "/v1/backups/" + Urls.encode(manifest.id());
+    RemoteOperator peer =
+        new RemoteOperator(mesh.client(Duration.ofSeconds(20), Backups.TIMEOUT.multipliedBy(2)));
+    byte[] pbft = pbftGroups.equals(List.of("none")) ? new byte[0] : peer.backUpPbft(pbftGroups);
+    Manifest manifest = peer.beginBackup(Manifest.class);
     try {
       BackupFolder.Download download =
-          (file, offset) ->
-              client
-                  .read(
-                      path + "?peer=" + file.peer() + "&file=" + file.name() + "&offset=" + offset)
-                  .body();
+          (file, offset) -> peer.readBackup(manifest.id(), file.peer(), file.name(), offset);
       print(new BackupFolder(folder).save(manifest, download, pbft));
     } finally {
-      end(client, path);
+      end(peer, manifest.id());
     }
     return ExitCode.DONE;
   }
 
-  private byte[] downloadPbft(MeshClient client) {
-    if (pbftGroups.equals(List.of("none"))) {
-      return new byte[0];
-    }
-    String query =
-        pbftGroups.stream()
-            .map(name -> "group=" + Urls.encode(name))
-            .collect(Collectors.joining("&"));
-    return client.read("/v1/backups/pbft?" + query).body();
-  }
-
-  private static void end(MeshClient client, String path) {
+  private static void end(RemoteOperator peer, String id) {
     try {
-      client.delete(path);
+      peer.endBackup(id);
     } catch (ClientException e) {
       // the peers delete unused checkpoints by themselves
     }

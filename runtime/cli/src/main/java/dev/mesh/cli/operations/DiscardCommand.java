@@ -1,8 +1,6 @@
 package dev.mesh.cli.operations;
 
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
-import dev.mesh.client.Urls;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -23,7 +21,6 @@ public final class DiscardCommand implements Runnable {
 
   @Override
   public void run() {
-    String path = "/v1/tasks/%s/discard".formatted(Urls.encode(id));
-    mesh.printMessage(mesh.client().post(path, Console.MAPPER.createObjectNode()));
+    mesh.print(mesh.operator().discard(id));
   }
 }

@@ -1,6 +1,5 @@
 package dev.mesh.cli.operations;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigException;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
@@ -8,7 +7,9 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.node.Check;
 import dev.mesh.cli.node.Doctor;
 import dev.mesh.cli.node.MeshNode;
+import dev.mesh.wire.Wire;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,6 +33,8 @@ public final class DoctorCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object for each check.")
   private boolean json;
 
+  private record Line(String check, boolean ok, String found, Optional<String> remedy) {}
+
   @Override
   public Integer call() {
     List<Check> checks;
@@ -47,14 +50,7 @@ public final class DoctorCommand implements Callable<Integer> {
   private void print(Check check, Console console) {
     boolean isRight = check.remedy().isEmpty();
     if (json) {
-      ObjectNode line =
-          Console.MAPPER
-              .createObjectNode()
-              .put("check", check.subject())
-              .put("ok", isRight)
-              .put("found", check.found());
-      check.remedy().ifPresent(remedy -> line.put("remedy", remedy));
-      console.print(line);
+      console.print(Wire.write(new Line(check.subject(), isRight, check.found(), check.remedy())));
     } else {
       console.print(
           "%-5s  %-6s  %s".formatted(isRight ? "ok" : "WRONG", check.subject(), check.text()));

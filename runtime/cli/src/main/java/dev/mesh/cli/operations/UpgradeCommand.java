@@ -1,11 +1,10 @@
 package dev.mesh.cli.operations;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Table;
-import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.Upgrade;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,8 +18,6 @@ import picocli.CommandLine.Option;
       "The level rises by itself, and for good, once all peers run a build with a higher level."
     })
 public final class UpgradeCommand implements Runnable {
-  private static final String HOLD = "/v1/upgrade/hold";
-
   @Mixin private ClientOptions mesh;
 
   @Option(
@@ -33,32 +30,23 @@ public final class UpgradeCommand implements Runnable {
 
   @Override
   public void run() {
-    JsonNode upgrade = request();
-    Table peers = new Table("peer", "build", "levels");
-    for (JsonNode peer : upgrade.path("peers")) {
-      peers.row(peer.path("id").asText(), TaskText.orDash(peer.path("build")), levels(peer));
-    }
-    mesh.print(
-        upgrade,
-        "level %s: %s\n\n%s"
-            .formatted(
-                upgrade.path("level"),
-                mesh.withAddress(upgrade.path("message").asText()),
-                String.join("\n", peers.lines())));
-  }
-
-  private JsonNode request() {
     if (hold && release) {
       throw CliException.wrongUsage("--hold and --release contradict each other; give one of them");
-    } else if (hold) {
-      return mesh.client().post(HOLD, Console.MAPPER.createObjectNode());
     }
-    return release ? mesh.client().delete(HOLD) : mesh.client().get("/v1/upgrade");
+    Reply<Upgrade> answer =
+        hold || release ? mesh.operator().holdLevel(hold) : mesh.operator().upgrade();
+    Upgrade upgrade = answer.value();
+    Table peers = new Table("peer", "build", "levels");
+    upgrade.peers().forEach(it -> peers.row(it.id(), it.build().orElse("-"), levels(it)));
+    String table = String.join("\n", peers.lines());
+    mesh.print(
+        answer.json(),
+        "level %s: %s\n\n%s"
+            .formatted(upgrade.level(), mesh.withAddress(upgrade.message()), table));
   }
 
-  private static String levels(JsonNode peer) {
-    JsonNode min = peer.path("minLevel");
-    JsonNode max = peer.path("maxLevel");
-    return min.equals(max) ? TaskText.orDash(max) : min + " to " + max;
+  private static String levels(Upgrade.Peer peer) {
+    String max = peer.maxLevel().map(String::valueOf).orElse("-");
+    return peer.minLevel().equals(peer.maxLevel()) ? max : peer.minLevel().orElse(1) + " to " + max;
   }
 }

@@ -7,7 +7,8 @@ import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.KeyFile;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.Done;
 import dev.mesh.pbft.link.SigningKey;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.store.StoreException;
@@ -88,12 +89,11 @@ public final class KeysCommand {
       @Mixin CertificateOptions options)
       throws GeneralSecurityException, IOException {
     Path file = options.folder().renew(name, options.hosts(), options.lifetime());
-    ObjectNode renewed = describe(file);
     print(
         options.json(),
-        renewed,
+        describe(file),
         "%s is valid until %s. Copy it over the peer's file; the peer needs no restart."
-            .formatted(file, renewed.path("expires").asText()));
+            .formatted(file, KeyFile.read(file).expires()));
   }
 
   @Command(
@@ -113,8 +113,8 @@ public final class KeysCommand {
               .formatted(file));
     }
     String name = RevokedKeys.nameOf(stolen.certificate());
-    JsonNode answer = mesh.client().delete("/v1/keys/" + Urls.encode(name));
-    print(mesh.json(), answer, answer.path("message").asText());
+    Reply<Done.Revoked> answer = mesh.operator().revokeKey(name);
+    print(mesh.json(), answer.json(), answer.value().message());
   }
 
   @Command(

@@ -3,6 +3,8 @@ package dev.mesh.cli.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.Status;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,12 +30,12 @@ class AlertTextTest {
         .put("type", "stalled-ledger")
         .put("what", "ledger 0 stands still");
 
-    assertEquals(List.of(), AlertText.lines(status, it -> it));
+    assertEquals(List.of(), AlertText.lines(Wire.read(status, Status.class), it -> it));
   }
 
   @Test
   void printsNothingWithoutAlerts() {
-    assertEquals(List.of(), AlertText.lines(status, it -> it));
+    assertEquals(List.of(), AlertText.lines(Wire.read(status, Status.class), it -> it));
   }
 
   @Test
@@ -59,6 +61,6 @@ class AlertTextTest {
         """
             .lines()
             .toList(),
-        AlertText.lines(status, remedy -> remedy + "!"));
+        AlertText.lines(Wire.read(status, Status.class), remedy -> remedy + "!"));
   }
 }

@@ -49,8 +49,15 @@ class DiscardTest {
     MEMBERS.forEach(this::start);
     MEMBERS.forEach(name -> peers.get(name).mesh());
     until(() -> FeatureGate.get(peers.get("a").mesh().system()).level() >= Discard.LEVEL);
-    submit("a", "waiting", "later");
+    peers
+        .get("a")
+        .mesh()
+        .tasks()
+        .enqueue(Task.of("later", 1).id("waiting"))
+        .toCompletableFuture()
+        .join();
     assertHas("mesh cancel", peers.get("a").run(1, "discard waiting"));
+    assertEquals(peers.get("a").run(1, "task nope"), peers.get("a").run(1, "discard nope"));
 
     poison("a", "first");
     MEMBERS.forEach(name -> assertBlamesTheProgram(name, "first"));

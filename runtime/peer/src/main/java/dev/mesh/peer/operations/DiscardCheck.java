@@ -4,7 +4,6 @@ import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.groups.admin.GroupOverview.Member;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.protocols.Quorum;
-import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.ReplicaStop;
@@ -18,12 +17,13 @@ public final class DiscardCheck {
 
   /**
    * Returns the discard that lets a ledger go on. If the task stops no ledger any more, returns its
-   * latest discard, so that a repeated command succeeds.
+   * latest discard, so that a repeated command succeeds. Empty if it has never stopped one.
    *
    * @param groups what the replicas have just reported
    * @throws GroupChangeException if the task must not be discarded now
    */
-  public static Discard discardOf(String task, Directory mesh, List<GroupOverview> groups) {
+  public static Optional<Discard> discardOf(
+      String task, Directory mesh, List<GroupOverview> groups) {
     for (GroupOverview group : groups) {
       OptionalLong index =
           group.members().stream()
@@ -32,17 +32,13 @@ public final class DiscardCheck {
               .mapToLong(ReplicaStop::index)
               .max();
       if (index.isPresent()) {
-        return checked(new Discard(group.group(), index.getAsLong(), task), mesh, group);
+        return Optional.of(
+            checked(new Discard(group.group(), index.getAsLong(), task), mesh, group));
       }
     }
     return mesh.discards().stream()
         .filter(it -> it.task().equals(task))
-        .reduce((older, newer) -> newer)
-        .orElseThrow(
-            () ->
-                refusal(
-                    "task '%s' has stopped no ledger, so nothing was done; 'mesh status' names such tasks; to end any other task: mesh cancel %s"
-                        .formatted(task, ShellWords.operand(task))));
+        .reduce((older, newer) -> newer);
   }
 
   private static Discard checked(Discard discard, Directory mesh, GroupOverview group) {

@@ -193,6 +193,7 @@ public final class PeerState {
   }
 
   /** Returns the peers that should get no further groups. Only voters of group 0 know them. */
+  @API(status = API.Status.INTERNAL)
   public Set<PeerId> doubtful() {
     return doubtful;
   }

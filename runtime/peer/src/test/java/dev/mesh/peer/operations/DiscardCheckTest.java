@@ -18,13 +18,14 @@ import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class DiscardCheckTest {
   private static final Discard AT_7 = new Discard(LEDGER, 7, "t");
 
   private static Discard discard(Directory mesh, Member... members) {
-    return DiscardCheck.discardOf("t", mesh, List.of(leaderless(members)));
+    return DiscardCheck.discardOf("t", mesh, List.of(leaderless(members))).orElseThrow();
   }
 
   private static void assertRefused(String part, Directory mesh, Member... members) {
@@ -54,8 +55,10 @@ class DiscardCheckTest {
   }
 
   @Test
-  void refusesATaskThatHasStoppedNothing() {
-    assertRefused("mesh cancel t", MESH, running(A, 9), running(B, 9), running(C, 9));
+  void findsNoneForATaskThatHasStoppedNothing() {
+    assertEquals(
+        Optional.empty(),
+        DiscardCheck.discardOf("t", MESH, List.of(leaderless(running(A, 9), running(B, 9)))));
   }
 
   @Test
