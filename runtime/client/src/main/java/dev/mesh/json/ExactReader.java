@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
-import com.fasterxml.jackson.databind.util.AccessPattern;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -29,8 +28,7 @@ import java.util.stream.Stream;
  * Where the type leaves the choice, a fraction is a {@code Double} if that has all its digits, and
  * otherwise a {@code BigDecimal}.
  *
- * <p>Jackson's own switches go too far: they also refuse 20.0 for a {@code long}, and a missing
- * field of a primitive type.
+ * <p>Jackson's own switch goes too far: it also refuses 20.0 for a {@code long}.
  */
 final class ExactReader extends DelegatingDeserializer {
   private static final long serialVersionUID = 1L;
@@ -89,24 +87,6 @@ final class ExactReader extends DelegatingDeserializer {
     return super.deserializeWithType(checked(in), context, types);
   }
 
-  @Override
-  public Object getNullValue(DeserializationContext context) throws JsonMappingException {
-    if (handledType().isPrimitive()) {
-      throw refusal(context.getParser(), "null");
-    }
-    return super.getNullValue(context);
-  }
-
-  @Override
-  public AccessPattern getNullAccessPattern() {
-    return AccessPattern.DYNAMIC;
-  }
-
-  @Override
-  public Object getAbsentValue(DeserializationContext context) throws JsonMappingException {
-    return _delegatee.getAbsentValue(context);
-  }
-
   private JsonParser checked(JsonParser in) throws IOException {
     check(in);
     return new Checked(in);
@@ -116,20 +96,13 @@ final class ExactReader extends DelegatingDeserializer {
     JsonToken token = in.currentToken();
     if (token == JsonToken.VALUE_STRING && !holdsText(in)) {
       throw refusal(in, '"' + in.getText() + '"');
-    } else if ((token == JsonToken.VALUE_NULL && target.isPrimitive())
-        || (token != null && token.isNumeric() && !holdsNumber(in))) {
+    } else if (token != null && token.isNumeric() && !holdsNumber(in)) {
       throw refusal(in, in.getText());
     }
   }
 
   private boolean holdsText(JsonParser in) throws IOException {
-    if (target == LocalDate.class) {
-      return !AFTER_MIDNIGHT.matcher(in.getText()).matches();
-    }
-    // Jackson would take these texts for null, and so for 0.
-    return !handledType().isPrimitive()
-        || target == char.class
-        || !(in.getText().isBlank() || in.getText().trim().equals("null"));
+    return target != LocalDate.class || !AFTER_MIDNIGHT.matcher(in.getText()).matches();
   }
 
   private boolean holdsNumber(JsonParser in) throws IOException {

@@ -207,8 +207,6 @@ class MeshJsonTest {
         () ->
             assertRefused(
                 "{'cents':19.99}", Order.class, "at 'cents': the type long cannot hold 19.99"),
-        () -> assertRefused("{'cents':null}", Order.class, "cannot hold null"),
-        () -> assertRefused("{'cents':''}", Order.class, "cannot hold \"\""),
         () ->
             assertRefused("{'cents':1.5,'@type':'MeshJsonTest$Tagged'}", Marked.class, "hold 1.5"),
         () -> assertRefused("9007199254740993.0", long.class, "cannot hold"),
@@ -217,7 +215,6 @@ class MeshJsonTest {
         () -> assertRefused("1.5", BigInteger.class, "cannot hold"),
         () -> assertRefused("1.5", OptionalInt.class, "cannot hold"),
         () -> assertRefused("[1,1.5]", int[].class, "cannot hold"),
-        () -> assertRefused("[1,null]", double[].class, "cannot hold"),
         () -> assertRefused("200", byte.class, "cannot hold"),
         () -> assertRefused("9007199254740993", double.class, "cannot hold"),
         () -> assertRefused("16777217", float.class, "cannot hold"),
@@ -228,6 +225,31 @@ class MeshJsonTest {
         () -> assertRefused("19 99", long.class, "Trailing token"),
         () -> assertRefused("{}", Verdict.class, "2 subtypes of Verdict"),
         () -> assertRefused("{'number':'1','pin':2}", Payment.class, "0 subtypes of Payment"));
+  }
+
+  /** A bean with a public field and a setter. */
+  static final class Limits {
+    public int retries = 3;
+    private boolean strict = true;
+
+    public void setStrict(boolean value) {
+      strict = value;
+    }
+  }
+
+  @Test
+  void takesNullForAPrimitiveAsAbsent() {
+    assertEquals(
+        new NewOrder("a", 0, 0, false, Optional.empty()),
+        read("{'id':'a','cents':null}", NewOrder.class));
+    assertEquals(new Order("a", 0), read("{'id':'a','cents':''}", Order.class));
+    assertEquals(0.0, read("[1,null]", double[].class)[1]);
+    assertEquals(0L, read("null", long.class));
+    Limits absent = read("{'retries':null,'strict':null}", Limits.class);
+    assertEquals(List.of(3, true), List.of(absent.retries, absent.strict));
+    Limits given = read("{'retries':5,'strict':false}", Limits.class);
+    assertEquals(List.of(5, false), List.of(given.retries, given.strict));
+    assertRefused("{'retries':1.5}", Limits.class, "cannot hold 1.5");
   }
 
   @Test

@@ -116,18 +116,17 @@ class RoundTripsTest extends RouteTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "POST /v1/tasks",
-        "GET /v1/locks",
-        "GET /v1/health",
-        "POST /v1/work",
-        "GET /metrics"
-      })
-  void refusesAnUnknownParameterEverywhere(String request) throws Exception {
+  @ValueSource(strings = {"POST /v1/tasks", "GET /v1/tasks", "POST /v1/work"})
+  void refusesAnUnknownParameterThatMayAskForSomething(String request) throws Exception {
     try (RawClient client = new RawClient(peer.port())) {
       assertTrue(
           client.head(request + "?nonsense=1").read().body().contains("parameter 'nonsense'"));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/v1/ready", "/v1/health", "/metrics", "/v1/metrics", "/v1/peers"})
+  void ignoresTheParametersOfAPlainRead(String path) throws Exception {
+    assertEquals(200, get(path + "?source=lb&_=1&_=2").statusCode());
   }
 }

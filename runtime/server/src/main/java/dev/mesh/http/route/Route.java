@@ -14,7 +14,7 @@ import java.util.function.Function;
  *
  * @param template the path, in which <code>{name}</code> stands for one segment, and a last <code>
  *     {name...}</code> for the rest of the path
- * @param parameters the known query parameters; others are refused
+ * @param parameters the known query parameters; others are refused, unless a GET knows none
  */
 public record Route(
     String method,

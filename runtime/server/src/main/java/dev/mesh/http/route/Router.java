@@ -147,7 +147,9 @@ public final class Router {
 
   private static void check(Route route, Target target, Caller caller) {
     caller.checkRole(route.role());
-    if (!route.has(Trait.OWN_PARAMETERS)) {
+    // Probes, scrapers and caches add parameters of their own to plain reads.
+    boolean isPlainRead = route.method().equals("GET") && route.parameters().isEmpty();
+    if (!isPlainRead && !route.has(Trait.OWN_PARAMETERS)) {
       Json.refuseUnknownParameters(target.query(), route.parameters());
     }
   }
