@@ -36,7 +36,7 @@ class OtherReleaseTest {
           {'group':'ab','name':'books','protocol':'pbft','primary':'a','view':2,'commit':9,\
           'applied':8,'tolerates':1,'members':[{'id':'a'},{'id':'b','voter':true}]}]""",
           "/v1/consensus/evidence",
-          "[{'accused':'b','new':1.10}]",
+          "[{'accused':'b','time':'2030-01-01T00:00:00Z','new':1.10}]",
           "/v1/tokens",
           "[{'name':'n','role':'new','new':1.10}]");
   private static final String CHANGE = "{'message':'done','new':1.10}";

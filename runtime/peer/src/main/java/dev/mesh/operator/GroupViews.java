@@ -17,7 +17,6 @@ import dev.mesh.protocols.pbft.message.StatusReport;
 import dev.mesh.protocols.raft.FollowerStatus;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -37,7 +36,7 @@ final class GroupViews {
     return all;
   }
 
-  private static GroupInfo raft(GroupOverview group) {
+  static GroupInfo raft(GroupOverview group) {
     return new GroupInfo(
         number(group.group()),
         Optional.of(group.name()).filter(name -> !name.isEmpty()),
@@ -73,7 +72,7 @@ final class GroupViews {
             .map(it -> new GroupInfo.Snapshot(it.sentBytes(), it.percent())));
   }
 
-  private static GroupInfo pbft(String name, PbftStatus status, Set<PeerId> faulty) {
+  static GroupInfo pbft(String name, PbftStatus status, Set<PeerId> faulty) {
     StatusReport own = status.own();
     return new GroupInfo(
         Digests.hex(status.group().groupId()),
@@ -114,10 +113,10 @@ final class GroupViews {
         text(offence.kind()),
         offence.accused().value(),
         sighting.reporter().value(),
-        sighting.time().truncatedTo(ChronoUnit.SECONDS).toString(),
+        sighting.time().truncatedTo(ChronoUnit.SECONDS),
         sighting.isVerified(),
         offence.detail(),
-        Base64.getEncoder().encodeToString(offence.proof().toArray()));
+        offence.proof());
   }
 
   static Leaders leaders(Directory directory) {

@@ -242,7 +242,7 @@ final class GroupService {
         this::canBalance,
         this::directoryToBalance,
         this::clusterMembers,
-        state::doubtful,
+        peer.updates()::doubtful,
         this::heldMembers,
         admin,
         this::propose,

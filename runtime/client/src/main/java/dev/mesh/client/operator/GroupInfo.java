@@ -1,5 +1,8 @@
 package dev.mesh.client.operator;
 
+import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.Wire;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -72,8 +75,8 @@ public record GroupInfo(
       String kind,
       String accused,
       String reporter,
-      String time,
+      Instant time,
       boolean verified,
       String detail,
-      String proofBase64) {}
+      @Wire.Base64 Bytes proof) {}
 }

@@ -153,7 +153,7 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
     candidates.addAll(avoided);
     WeakPeerDetector.Verdict verdict =
         detector.tick(lives(candidates), present, avoided, nowMillis());
-    if (!verdict.doubtful().equals(peer.state().doubtful())) {
+    if (!verdict.doubtful().equals(peer.updates().doubtful())) {
       peer.updates().publish(new DoubtsChanged(verdict.doubtful()));
     }
     if (peer.state().groupsLed().containsKey(GroupId.META)) {

@@ -192,9 +192,8 @@ public final class PeerState {
     return facts;
   }
 
-  /** Returns the peers that should get no further groups. Only voters of group 0 know them. */
-  @API(status = API.Status.INTERNAL)
-  public Set<PeerId> doubtful() {
+  /** Backs {@link PeerUpdates#doubtful}; the public methods of this class are promised. */
+  Set<PeerId> doubtful() {
     return doubtful;
   }
 

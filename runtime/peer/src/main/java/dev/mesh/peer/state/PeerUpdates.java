@@ -35,6 +35,11 @@ public final class PeerUpdates {
     return state;
   }
 
+  /** Returns the peers that should get no further groups. Only voters of group 0 know them. */
+  public Set<PeerId> doubtful() {
+    return state.doubtful();
+  }
+
   /** Applies the update to the {@link PeerState}, then tells the subscribers. */
   public synchronized void publish(PeerUpdate update) {
     state.apply(update);
