@@ -19,7 +19,7 @@ public final class DecisionJson {
   public record Proposal(
       Optional<String> id,
       Optional<String> type,
-      @Wire.Required("\"deploy version 2\"") Bytes body,
+      @Wire.Note @Wire.Required("\"deploy version 2\"") Bytes body,
       @Wire.Sparse List<String> voters,
       Optional<Double> threshold,
       Optional<String> deadline,

@@ -59,8 +59,8 @@ public final class LockJson {
       return new Lock(
           lock.name(),
           Permits.isForReaders(lock.permits()) ? 0 : lock.permits(),
-          lock.holders().stream().map(it -> Holder.of(it, lock)).toList(),
-          lock.waiting().stream().map(it -> Holder.of(it, lock)).toList(),
+          lock.holders().stream().map(it -> Holder.of(it, lock, it.token())).toList(),
+          lock.waiting().stream().map(it -> Holder.of(it, lock, 0)).toList(),
           lock.moreHolders(),
           lock.moreWaiting());
     }
@@ -70,14 +70,14 @@ public final class LockJson {
   public record Holder(
       Optional<Mode> mode, String session, String owner, Instant since, @Wire.Sparse long token) {
 
-    private static Holder of(Claim claim, LockView lock) {
+    private static Holder of(Claim claim, LockView lock, long token) {
       return new Holder(
           Optional.of(claim.permits() == 1 ? Mode.SHARED : Mode.EXCLUSIVE)
               .filter(mode -> Permits.isForReaders(lock.permits())),
           claim.session(),
           lock.owners().get(claim.session()),
           Instant.ofEpochMilli(claim.at()),
-          claim.token());
+          token);
     }
   }
 }
