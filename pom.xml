@@ -36,28 +36,28 @@
     <pekko.version>1.7.0</pekko.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-multi-node.version>1.4.0</pekko-multi-node.version>
-    <!-- The version that Pekko uses. -->
-    <jackson.version>2.21.6</jackson.version>
+    <!-- The series that Pekko uses. -->
+    <jackson.version>2.21.10</jackson.version>
     <!-- The peer and its server also run on Netty 4.1, which Spring Boot 3 chooses. The tests of runtime/spring/example use that. -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <logback.version>1.5.38</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <mcp.version>2.2.0</mcp.version>
-    <reactor.version>3.9.0</reactor.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <reactor.version>3.9.1</reactor.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <conscrypt.version>2.9.0</conscrypt.version>
     <selenium.version>4.53.0</selenium.version>
     <jazzer.version>0.30.0</jazzer.version>
     <apiguardian.version>1.1.2</apiguardian.version>
-    <jspecify.version>1.0.0</jspecify.version>
-    <junit.version>5.14.4</junit.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <junit.version>5.14.5</junit.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
     <surefire.version>3.6.0</surefire.version>
@@ -71,7 +71,9 @@
     <!-- A test that takes longer fails with a dump of all threads. It runs on a thread of its own,
          so that the others go on even if it cannot be interrupted. -->
     <mesh.test.timeout>5 m</mesh.test.timeout>
-    <!-- Test classes run side by side, as many as there are processors. Those that change something global
+    <!-- The test classes that run at once, for each processor. More than 1 pays where tests wait for timers. -->
+    <mesh.test.threads>1</mesh.test.threads>
+    <!-- Test classes run side by side. Those that change something global
          have a @ResourceLock. -->
     <mesh.test.parameters>
       junit.jupiter.extensions.autodetection.enabled = true
@@ -81,9 +83,10 @@
       junit.jupiter.execution.parallel.enabled = true
       junit.jupiter.execution.parallel.mode.default = same_thread
       junit.jupiter.execution.parallel.mode.classes.default = concurrent
+      junit.jupiter.execution.parallel.config.dynamic.factor = ${mesh.test.threads}
     </mesh.test.parameters>
-    <!-- The JUnit tag of the tests that only the profile "long" runs. -->
-    <mesh.test.excluded>long</mesh.test.excluded>
+    <!-- The JUnit tags of the tests that run. The profiles "lane2" and "long" choose others. -->
+    <mesh.test.tags>!long &amp; !lane2</mesh.test.tags>
     <!-- Simulations run this many times their usual number of seeds. -->
     <mesh.sim.factor>1</mesh.sim.factor>
     <!-- Most tests end before the optimizing JIT compiler pays off. Simulations turn it on again. -->
@@ -104,6 +107,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-bom_${scala.binary}</artifactId><version>${pekko.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_${scala.binary}</artifactId><version>${pekko-http.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-multi-node-testkit_${scala.binary}</artifactId><version>${pekko-multi-node.version}</version></dependency>
+      <dependency><groupId>com.fasterxml.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
@@ -157,12 +161,83 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${surefire.version}</version>
           <configuration>
-            <excludedGroups>${mesh.test.excluded}</excludedGroups>
+            <groups>${mesh.test.tags}</groups>
             <properties><configurationParameters>${mesh.test.parameters}</configurationParameters></properties>
           </configuration>
           <executions>
             <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
           </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+          <configuration>
+            <doclint>all,-missing</doclint>
+            <quiet>true</quiet>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <!-- The Javadoc of JDK 17 fails on the sources of records that it must leave out, so it reads their classes. -->
+            <additionalOptions><option>-sourcepath none</option></additionalOptions>
+            <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option></additionalJOptions>
+            <!-- The types with @API(status = STABLE); JavaApiTest compares both. -->
+            <sourceFileIncludes>
+              <sourceFileInclude>dev/mesh/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/client/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/client/lock/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/client/worker/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/decision/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/events/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/gossip/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/json/MeshJson.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/json/ValueMapper.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/lock/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/memory/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/spring/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/statemachine/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/task/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/task/schedule/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/task/steps/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/testkit/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/testkit/workflow/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/persistence/ReplicatedLogException.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/persistence/replicated/JournalRefusedException.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/persistence/replicated/ReplicatedReadJournal.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/persistence/replicated/SliceOffset.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/persistence/store/StoreException.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/Bytes.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/GroupId.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/MeshException.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/PeerId.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/decision/Decision.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/decision/Motion.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/gossip/aggregation/Aggregate.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/locks/Claim.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/locks/LockView.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/protocols/locks/Permits.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/security/MutualTls.java</sourceFileInclude>
+            </sourceFileIncludes>
+            <sourceFileExcludes>
+              <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/lock/SessionClock.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/testkit/ChildJvm.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/testkit/PeerLogs.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/testkit/PeerProcess.java</sourceFileExclude>
+            </sourceFileExcludes>
+          </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -232,7 +307,7 @@
             <pekko.test.single-expect-default>30s</pekko.test.single-expect-default>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
-          <excludedGroups>${mesh.test.excluded}</excludedGroups>
+          <groups>${mesh.test.tags}</groups>
           <properties><configurationParameters>${mesh.test.parameters}</configurationParameters></properties>
         </configuration>
       </plugin>
@@ -240,14 +315,19 @@
   </build>
 
   <profiles>
+    <!-- CI's second lane: the package, the page, Spring, and one real test of each kind of fault. -->
+    <profile>
+      <id>lane2</id>
+      <properties><mesh.test.tags>lane2 &amp; !long</mesh.test.tags></properties>
+    </profile>
     <!-- All tests: mvn -Plong verify -->
     <profile>
       <id>long</id>
       <properties>
-        <mesh.test.excluded/>
+        <mesh.test.tags>any() | none()</mesh.test.tags>
         <mesh.sim.factor>5</mesh.sim.factor>
         <surefire.timeout>3600</surefire.timeout>
-        <failsafe.timeout>10800</failsafe.timeout>
+        <failsafe.timeout>21600</failsafe.timeout>
       </properties>
     </profile>
     <!-- Simulations of more seeds than a build runs take as long as they take. -->
@@ -266,24 +346,6 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-enforcer-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>release-environment</id>
-                <goals><goal>enforce</goal></goals>
-                <configuration>
-                  <rules>
-                    <requireJavaVersion>
-                      <version>[25,)</version>
-                      <message>The Javadoc of JDK 17 fails on records that it must leave out; set JAVA_HOME to a JDK 25 or later. The jars still run on 17.</message>
-                    </requireJavaVersion>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
             <version>3.4.0</version>
             <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
@@ -291,69 +353,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.12.0</version>
-            <configuration>
-              <doclint>all,-missing</doclint>
-              <quiet>true</quiet>
-              <!-- The types with @API(status = STABLE); JavaApiTest compares both. -->
-              <sourceFileIncludes>
-                <sourceFileInclude>dev/mesh/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/client/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/client/lock/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/client/worker/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/decision/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/events/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/gossip/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/json/MeshJson.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/json/ValueMapper.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/lock/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/memory/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/spring/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/statemachine/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/task/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/task/schedule/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/task/steps/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/testkit/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/testkit/workflow/*.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/persistence/ReplicatedLogException.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/persistence/replicated/JournalRefusedException.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/persistence/replicated/ReplicatedReadJournal.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/persistence/replicated/SliceOffset.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/persistence/store/StoreException.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/Bytes.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/GroupId.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/MeshException.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/PeerId.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/decision/Decision.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/decision/Motion.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/gossip/aggregation/Aggregate.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/locks/Claim.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/locks/LockView.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/protocols/locks/Permits.java</sourceFileInclude>
-                <sourceFileInclude>dev/mesh/security/MutualTls.java</sourceFileInclude>
-              </sourceFileIncludes>
-              <sourceFileExcludes>
-                <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/client/lock/SessionClock.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/testkit/ChildJvm.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/testkit/PeerLogs.java</sourceFileExclude>
-                <sourceFileExclude>dev/mesh/testkit/PeerProcess.java</sourceFileExclude>
-              </sourceFileExcludes>
-            </configuration>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
           <plugin>
@@ -399,7 +398,7 @@
       <id>byzantine</id>
       <properties>
         <test>PbftSimulationTest</test>
-        <mesh.sim.factor>400</mesh.sim.factor>
+        <mesh.sim.factor>800</mesh.sim.factor>
         <mesh.test.timeout>1 d</mesh.test.timeout>
         <surefire.timeout>0</surefire.timeout>
       </properties>

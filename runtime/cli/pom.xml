@@ -10,6 +10,10 @@
   <artifactId>mesh-cli</artifactId>
   <name>Mesh command line: launched peers, commands, benchmarks, the package</name>
 
+  <properties>
+    <mesh.test.threads>1.5</mesh.test.threads>
+  </properties>
+
   <dependencies>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-server</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
@@ -42,12 +46,50 @@
               <mainClass>dev.mesh.cli.Main</mainClass>
             </manifest>
             <manifestEntries>
+              <Class-Path>lib/${project.build.finalName}-bench.jar lib/${project.build.finalName}-demo.jar lib/${project.build.finalName}-migrate.jar</Class-Path>
               <Add-Opens>java.base/java.nio java.base/sun.nio.ch</Add-Opens>
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>
         </configuration>
         <executions>
+          <!-- The benchmarks, the demo and the migration have jars of their own, which an installation may leave out. -->
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes><exclude>dev/mesh/cli/bench/**</exclude><exclude>dev/mesh/protocols/**</exclude><exclude>dev/mesh/cli/demo/**</exclude><exclude>dev/mesh/cli/migrate/**</exclude></excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>bench</id>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>bench</classifier>
+              <includes><include>dev/mesh/cli/bench/**</include><include>dev/mesh/protocols/**</include></includes>
+              <archive combine.self="override"/>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>demo</id>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>demo</classifier>
+              <includes><include>dev/mesh/cli/demo/**</include></includes>
+              <archive combine.self="override"/>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>migrate</id>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>migrate</classifier>
+              <includes><include>dev/mesh/cli/migrate/**</include></includes>
+              <archive combine.self="override"/>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
           <!-- Gives the helpers of these tests to the tests of other modules. -->
           <execution>
             <goals><goal>test-jar</goal></goals>
@@ -113,14 +155,31 @@
             <executions>
               <execution>
                 <id>default-test</id>
-                <configuration><excludedGroups>simulation,${mesh.test.excluded}</excludedGroups></configuration>
+                <configuration><excludedGroups>simulation</excludedGroups></configuration>
               </execution>
               <execution>
                 <id>simulations</id>
                 <goals><goal>test</goal></goals>
                 <configuration>
-                  <groups>simulation</groups>
+                  <groups>simulation &amp; (${mesh.test.tags})</groups>
                   <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.jvm.opens}</argLine>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>package</id>
+                <phase>prepare-package</phase>
+                <goals><goal>javadoc-no-fork</goal></goals>
+                <configuration>
+                  <sourcepath>${basedir}/../../protocols/src/main/java;${basedir}/../../persistence/src/main/java;${basedir}/../client/src/main/java;${basedir}/../peer/src/main/java</sourcepath>
+                  <doclint>none</doclint>
+                  <doctitle>Mesh Coordinator ${project.version}</doctitle>
+                  <windowtitle>Mesh Coordinator ${project.version}</windowtitle>
                 </configuration>
               </execution>
             </executions>

@@ -10,6 +10,10 @@
   <artifactId>mesh-runtime</artifactId>
   <name>Mesh runtime: a living peer</name>
 
+  <properties>
+    <mesh.test.threads>1.5</mesh.test.threads>
+  </properties>
+
   <dependencies>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-protocols</artifactId></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId></dependency>

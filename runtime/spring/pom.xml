@@ -12,7 +12,7 @@
 
   <properties>
     <spring-boot3.version>3.5.16</spring-boot3.version>
-    <spring-boot4.version>4.2.0</spring-boot4.version>
+    <spring-boot4.version>4.2.1</spring-boot4.version>
   </properties>
 
   <dependencies>

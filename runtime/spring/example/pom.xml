@@ -9,6 +9,8 @@
 
   <properties>
     <spring-boot.version>3.5.16</spring-boot.version>
+    <!-- The tests start real instances of the shop. The profiles below run them. -->
+    <mesh.example.skip>true</mesh.example.skip>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -69,6 +71,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.6.0</version>
         <configuration>
+          <skipITs>${mesh.example.skip}</skipITs>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
           <forkedProcessTimeoutInSeconds>1200</forkedProcessTimeoutInSeconds>
@@ -89,7 +92,11 @@
     <!-- The usual build tests Spring Boot 3.5, and mvn -Plong verify tests Spring Boot 4. -->
     <profile>
       <id>long</id>
-      <properties><spring-boot.version>4.2.0</spring-boot.version></properties>
+      <properties><spring-boot.version>4.2.1</spring-boot.version><mesh.example.skip>false</mesh.example.skip></properties>
+    </profile>
+    <profile>
+      <id>lane2</id>
+      <properties><mesh.example.skip>false</mesh.example.skip></properties>
     </profile>
   </profiles>
 </project>

@@ -12,6 +12,8 @@
     <fileSet><directory>target</directory><outputDirectory>.</outputDirectory><includes><include>sbom.json</include></includes></fileSet>
     <fileSet><directory>../../config</directory><outputDirectory>config</outputDirectory></fileSet>
     <fileSet><directory>../docs</directory><outputDirectory>docs</outputDirectory></fileSet>
+    <fileSet><directory>../examples</directory><outputDirectory>examples</outputDirectory><excludes><exclude>**/__pycache__/**</exclude></excludes></fileSet>
+    <fileSet><directory>target/reports/apidocs</directory><outputDirectory>javadoc</outputDirectory></fileSet>
     <fileSet><directory>src/package/completions</directory><outputDirectory>completions</outputDirectory></fileSet>
     <fileSet><directory>target/lib</directory><outputDirectory>lib</outputDirectory></fileSet>
   </fileSets>

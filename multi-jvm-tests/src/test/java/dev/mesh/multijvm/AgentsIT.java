@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * Eight agents at three peers claim the same tasks over MCP. Halfway through, the leader of the
  * task ledger is killed.
  */
+@Tag("lane2")
 class AgentsIT {
   private static final int AGENTS = 8;
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stops all peers at once, and restarts only two of three at first. */
-@Tag("long")
+@Tag("lane2")
 class AllStoppedIT {
   private static final int PEERS = 3;
   private static final int DONE = 50;

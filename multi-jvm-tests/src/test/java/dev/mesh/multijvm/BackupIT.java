@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.AssertionFailedError;
 
@@ -41,6 +42,7 @@ import org.opentest4j.AssertionFailedError;
  * Backs up four peers, none of which holds all groups, and restores the backup as a new mesh that
  * then grows.
  */
+@Tag("lane2")
 class BackupIT {
   private static final int NAMESPACES = 40;
 

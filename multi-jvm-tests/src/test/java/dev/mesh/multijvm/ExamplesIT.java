@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the programs in {@code runtime/examples}. {@link OutsideWorkersIT} runs the workers among
  * them.
  */
+@Tag("lane2")
 class ExamplesIT {
   private static final Path EXAMPLES = Path.of("..", "runtime", "examples");
 

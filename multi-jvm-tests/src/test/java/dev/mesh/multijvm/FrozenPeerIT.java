@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Freezes a peer until the others have taken over its tasks, and then resumes it. */
-@Tag("long")
+@Tag("lane2")
 class FrozenPeerIT {
   /** More tasks than two peers run at once. */
   private static final int TASKS = 36;

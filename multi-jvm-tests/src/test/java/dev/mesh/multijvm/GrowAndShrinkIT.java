@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Adds and removes peers while tasks are submitted and run, and checks that replicas move
  * accordingly.
  */
-@Tag("long")
+@Tag("lane2")
 class GrowAndShrinkIT {
   private static final int BATCH = 20;
   private static final int TASK_MILLIS = 100;

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
 /** Uses the Java API of four peers, of which the last one computes wrong answers. */
-@Tag("long")
+@Tag("lane2")
 class LyingPeerIT {
   private static final int LIAR = 3;
 

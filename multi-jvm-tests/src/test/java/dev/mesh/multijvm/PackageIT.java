@@ -1,6 +1,7 @@
 package dev.mesh.multijvm;
 
 import static dev.mesh.multijvm.support.Programs.assertHas;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.multijvm.support.Programs;
@@ -8,10 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unpacks the tar.gz outside the source tree, and runs it. */
+@Tag("lane2")
 class PackageIT {
   @Test
   void thePackageRunsTheDemo(@TempDir Path folder) throws Exception {
@@ -20,12 +23,29 @@ class PackageIT {
       Programs.run(
           "tar", "-xzf", archive.toString(), "--strip-components=1", "-C", folder.toString());
     }
-    List.of("config/deploy/mesh.service", "completions/mesh", "LICENSE")
+    List.of(
+            "config/deploy/mesh.service",
+            "completions/mesh",
+            "LICENSE",
+            "examples/worker.py",
+            "javadoc/dev/mesh/Mesh.html",
+            "javadoc/dev/mesh/task/Tasks.html")
         .forEach(file -> assertTrue(Files.exists(folder.resolve(file)), file));
     // This file keeps the launcher from writing a class archive, as a read-only folder would.
     Files.createFile(folder.resolve("launcher"));
     assertHas(
         "\"verified\":true",
         Programs.run(folder.resolve("bin/mesh").toString(), "demo", "--peers=1", "--json"));
+    String mesh = folder.resolve("bin/mesh").toString();
+    String version = Programs.run(mesh, "--version").strip();
+    assertTrue(
+        version.matches("mesh \\d+\\.\\d+\\.\\d+( \\(\\p{XDigit}{8,}(-dirty)?\\))?"), version);
+
+    for (String part : List.of("bench", "demo", "migrate")) {
+      assertHas("\n  %s ".formatted(part), Programs.run(mesh, "--help"));
+      Files.delete(
+          folder.resolve("lib/mesh-cli-%s-%s.jar".formatted(version.split(" ", 3)[1], part)));
+      assertFalse(Programs.run(mesh, "--help").contains("\n  %s ".formatted(part)), part);
+    }
   }
 }

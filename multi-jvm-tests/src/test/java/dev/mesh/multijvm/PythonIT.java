@@ -7,8 +7,10 @@ import dev.mesh.multijvm.support.Programs;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the tests of the Python file, which include the order example, against one peer. */
+@Tag("lane2")
 class PythonIT {
   private static final Path TESTS = Path.of("..", "runtime", "python", "test_mesh.py");
 

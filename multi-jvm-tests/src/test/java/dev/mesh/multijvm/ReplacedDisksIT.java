@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Deletes or replaces the data of peers, and checks that the mesh loses no acknowledged write. */
-@Tag("long")
+@Tag("lane2")
 class ReplacedDisksIT {
   private static final int PEERS = 3;
   private static final int KEYS = 48;

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs an application in three processes and kills one of them. The application stores sharded,
  * event-sourced entities in the mesh, and uses Pekko's own split brain resolver.
  */
+@Tag("lane2")
 class ShopIT {
   private static final int PROCESSES = 3;
   private static final int CARTS = 30;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one direction, and from only one peer. Each peer has its own network interface, so a cut affects
  * all connections.
  */
-@Tag("long")
+@Tag("lane2")
 class CutOffPeersIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
 

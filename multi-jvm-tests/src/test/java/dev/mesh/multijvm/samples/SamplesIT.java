@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Opens the data folders and the backup that each release has written, finds everything in them,
  * and finishes the work that was under way. {@code samples/make-sample} adds a release.
  */
+@Tag("lane2")
 class SamplesIT {
   @TempDir private Path folder;
 

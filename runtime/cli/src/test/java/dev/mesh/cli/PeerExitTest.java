@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs a peer in a process of its own, and checks the exit code by which systemd decides. */
+@Tag("lane2")
 class PeerExitTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 

@@ -30,11 +30,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades three peers to the {@link NextBuild}, one by one, while a client writes. */
+@Tag("lane2")
 class RollingUpgradeTest {
   private static final String THIS_BUILD = "";
   private static final String NEXT_BUILD = NextBuild.SETTINGS;

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how accusations change the reputation of the peers that make them. */
 @Tag("simulation")
+@Tag("lane2")
 class ConductTest {
   private static final HeartbeatSettings FAST =
       new HeartbeatSettings(Duration.ofMillis(500), Duration.ofSeconds(2));

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests failure detection in meshes where a few observers watch each peer. */
 @Tag("simulation")
+@Tag("lane2")
 class LargeMeshTest {
   private static final HeartbeatSettings FAST =
       new HeartbeatSettings(Duration.ofMillis(500), Duration.ofSeconds(2));

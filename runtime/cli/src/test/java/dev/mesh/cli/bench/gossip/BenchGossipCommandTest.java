@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("simulation")
+@Tag("lane2")
 class BenchGossipCommandTest {
   private final StringWriter out = new StringWriter();
 
