@@ -26,18 +26,23 @@
     <plugins>
       <!-- Finds the commit for release.properties. Sources without git build all the same. -->
       <plugin>
-        <groupId>io.github.git-commit-id</groupId>
-        <artifactId>git-commit-id-maven-plugin</artifactId>
-        <version>9.2.0</version>
-        <configuration>
-          <useNativeGit>true</useNativeGit>
-          <failOnNoGitDirectory>false</failOnNoGitDirectory>
-          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-          <abbrevLength>8</abbrevLength>
-          <gitDescribe><abbrev>8</abbrev><match>no-tag</match></gitDescribe>
-          <includeOnlyProperties><includeOnlyProperty>^git.commit.id.describe$</includeOnlyProperty></includeOnlyProperties>
-        </configuration>
-        <executions><execution><goals><goal>revision</goal></goals></execution></executions>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.1.0</version>
+        <executions>
+          <execution>
+            <phase>initialize</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <exportAntProperties>true</exportAntProperties>
+              <target>
+                <exec executable="git" dir="../.." outputproperty="mesh.commit" errorproperty="mesh.commit.error" failifexecutionfails="false">
+                  <arg line="--git-dir=.git describe --always --dirty --abbrev=8 --exclude=*"/>
+                </exec>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
