@@ -221,6 +221,8 @@
               <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>

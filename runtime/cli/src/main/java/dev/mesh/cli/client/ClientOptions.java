@@ -87,6 +87,20 @@ public final class ClientOptions {
     console().print(json, object, text);
   }
 
+  /** Prints a peer's answer if {@code --json} is given. */
+  public void printIfJson(JsonNode answer) {
+    if (json) {
+      console().print(answer);
+    }
+  }
+
+  /** Prints a text unless {@code --json} is given. */
+  public void printUnlessJson(String text) {
+    if (!json) {
+      console().print(text);
+    }
+  }
+
   public RemoteOperator operator() {
     return new RemoteOperator(client());
   }
