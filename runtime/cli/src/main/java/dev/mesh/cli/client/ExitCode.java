@@ -1,6 +1,7 @@
 package dev.mesh.cli.client;
 
 import dev.mesh.client.ClientException;
+import dev.mesh.task.InvalidTaskException;
 
 /** The exit codes of all commands. Scripts rely on these numbers. */
 public final class ExitCode {
@@ -27,6 +28,8 @@ public final class ExitCode {
         case TIMED_OUT -> TIMED_OUT;
         case NOT_FOUND, FAILED -> FAILED;
       };
+    } else if (failure instanceof InvalidTaskException) {
+      return WRONG_USAGE;
     }
     return failure instanceof CliException known ? known.exitCode() : FAILED;
   }
