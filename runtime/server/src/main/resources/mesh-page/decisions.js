@@ -1,6 +1,7 @@
 // The decisions and their votes.
 
 import { badge, el, firstLines, preview, table, time } from './dom.js';
+import { taskLink } from './taskapi.js';
 
 const MAX_DECISIONS = 100;
 const MAX_VOTERS = 5;
@@ -10,7 +11,7 @@ export const decisions = ({ live }) => [
   live('/v1/decisions', all => [
     table(all.slice(0, MAX_DECISIONS), 'There are no decisions. “mesh propose” begins one.', {
       Motion: it => [preview('div', it.body), el('div.quiet.small', it.type && `${it.type} · `, it.id)],
-      Status: it => [badge(it.status), it.delivery && el('div.small', delivery(it.delivery))],
+      Status: it => [badge(it.status), it.delivery && el('div.small', delivery(it))],
       Votes: it => el('div.votes',
         it.voters.length > MAX_VOTERS && tally(it),
         firstLines(it.voters.map(voter => [voteOf(it, voter), ` ${voter}`]), MAX_VOTERS)),
@@ -22,10 +23,7 @@ export const decisions = ({ live }) => [
   ]),
 ];
 
-function delivery(note) {
-  const [, task] = /^submitted as task (\S+)$/.exec(note) ?? [];
-  return task ? el('a', { href: `#/tasks/${encodeURIComponent(task)}` }, 'Show its task') : note;
-}
+const delivery = ({ task, delivery: note }) => task ? taskLink(task, 'Show its task') : note;
 
 function tally({ voters, votes }) {
   const count = approves => Object.values(votes).filter(it => it === approves).length;

@@ -12,7 +12,7 @@ export const listPath = filter => `/v1/tasks?${search(filter)}`;
 export const taskPath = id => `/v1/tasks/${encodeURIComponent(id)}`;
 export const listAddress = filter => `#/tasks?${search(filter)}`;
 export const taskAddress = id => `#/tasks/${id}`;
-export const taskLink = id => el('a', { href: taskAddress(id) }, id);
+export const taskLink = (id, label = id) => el('a', { href: taskAddress(id) }, label);
 
 /** Returns whether a list is ordered by id. No index has both id and time, so that order finds the start of an id fastest. */
 export const isOrderedById = ({ idPrefix, kind, since, until }) => Boolean(idPrefix) && !kind && !since && !until;

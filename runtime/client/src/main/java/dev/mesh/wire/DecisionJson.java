@@ -42,5 +42,6 @@ public final class DecisionJson {
       Instant deadline,
       Optional<Instant> decided,
       Optional<String> delivery,
+      Optional<String> task,
       Optional<String> note) {}
 }

@@ -37,7 +37,9 @@ final class ScheduleRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/v1/schedules", this::list).taking("after", "limit"),
+        Route.get("/v1/schedules", this::list)
+            .taking("after", "limit")
+            .with(Route.Trait.OWN_PARAMETERS),
         Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
         Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json())),
         Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),

@@ -129,4 +129,10 @@ class RoundTripsTest extends RouteTest {
   void ignoresTheParametersOfAPlainRead(String path) throws Exception {
     assertEquals(200, get(path + "?source=lb&_=1&_=2").statusCode());
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"watch=0", "watch=off", "usage=No"})
+  void takesOtherWordsForFalse(String query) throws Exception {
+    assertEquals(get("/v1/memory/none").body(), get("/v1/memory/none?" + query).body());
+  }
 }

@@ -76,7 +76,7 @@ class ScheduleRoutesTest extends RouteTest {
     assertEquals(
         Optional.of("</v1/schedules?after=x1&limit=1>; rel=\"next\""),
         first.headers().firstValue("Link"));
-    HttpResponse<String> last = get("/v1/schedules?after=x1&limit=1");
+    HttpResponse<String> last = get("/v1/schedules?after=x1&limit=1&_=42");
     assertEquals("x2", json(last).at("/0/name").asText());
     assertEquals(Optional.empty(), last.headers().firstValue("Link"));
   }

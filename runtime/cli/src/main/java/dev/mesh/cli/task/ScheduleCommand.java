@@ -79,6 +79,8 @@ public final class ScheduleCommand implements Runnable {
               paramLabel = "DIR",
               description = "Run the command in this folder, not in the current one.")
           String workdir,
+      @Option(names = "--no-workdir", description = "Run the command in its peer's working folder.")
+          boolean noWorkdir,
       @Parameters(
               index = "0",
               paramLabel = "WHEN",
@@ -93,6 +95,8 @@ public final class ScheduleCommand implements Runnable {
       throw wrongUsage("give a command after --, or --kind");
     } else if (workdir != null && (command == null || workdir.isEmpty())) {
       throw wrongUsage("--workdir needs the name of a folder, and a command after --");
+    } else if (noWorkdir && workdir != null) {
+      throw wrongUsage("--workdir and --no-workdir exclude each other; give one");
     } else if (payload != null && command != null) {
       mesh.console().report("mesh: a command gets no --payload; pass it as an argument instead");
     }
@@ -104,7 +108,9 @@ public final class ScheduleCommand implements Runnable {
     if (command != null) {
       ObjectNode exec = task.putObject("payload");
       command.stream().map(RawText::json).forEach(exec.putArray("command")::add);
-      exec.set("cwd", RawText.json(RawText.absolute(workdir == null ? "." : workdir)));
+      if (!noWorkdir) {
+        exec.set("cwd", RawText.json(RawText.absolute(workdir == null ? "." : workdir)));
+      }
     }
     if (retries != null) {
       task.put("retries", retries);

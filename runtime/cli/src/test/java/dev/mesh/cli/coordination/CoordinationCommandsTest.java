@@ -176,6 +176,7 @@ class CoordinationCommandsTest {
 
     assertEquals(Decision.Status.APPROVED, get(awaited).status());
     String task = get(watched).delivery().orElseThrow().replace("submitted as task ", "");
+    assertHas("\"task\":\"%s\"".formatted(task), run(0, "decision --json", id));
     assertEquals(
         TaskStatus.COMPLETED, get(mesh.tasks().await(task, Duration.ofMinutes(1))).status());
     assertEquals(List.of("v2", "v2"), List.copyOf(handled));

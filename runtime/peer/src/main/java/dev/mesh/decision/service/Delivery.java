@@ -4,6 +4,7 @@ import dev.mesh.decision.Decisions;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.Motion;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
@@ -27,7 +28,7 @@ import java.util.function.Consumer;
  * tried again after a failure. Several peers may deliver the same decision: they all submit the
  * same task. Thread-safe.
  */
-final class Delivery {
+public final class Delivery {
   private static final String KIND_PREFIX = "decision.";
 
   /** How long the task waits for a handler after the deadline of its decision. */
@@ -87,10 +88,19 @@ final class Delivery {
         || refusal.code().isTemporary();
   }
 
+  /** Returns the id of the task that a decision has become. Only then does the note end with it. */
+  public static Optional<String> taskOf(Decision decision) {
+    return Optional.of(taskId(decision.motion())).filter(decision.delivery().orElse("")::endsWith);
+  }
+
+  private static String taskId(Motion motion) {
+    return "decision:" + motion.id() + ":" + motion.proposedAtMillis();
+  }
+
   private static CompletionStage<String> submit(Tasks ready, Motion motion) {
     Task task =
         InternalTasks.of(KIND_PREFIX + motion.type().orElseThrow(), motion)
-            .id("decision:" + motion.id() + ":" + motion.proposedAtMillis())
+            .id(taskId(motion))
             .retries(Task.MAX_RETRIES)
             .deadline(Instant.ofEpochMilli(motion.deadlineMillis()).plus(TASK_LIFETIME));
     return ready.enqueue(task).thenApply(submitted -> "submitted as task " + task.id());

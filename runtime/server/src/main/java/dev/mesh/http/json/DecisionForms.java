@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.decision.Proposal;
 import dev.mesh.decision.Protocol;
+import dev.mesh.decision.service.Delivery;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.Motion;
@@ -69,6 +70,7 @@ public final class DecisionForms {
                 ? Optional.empty()
                 : Optional.of(Instant.ofEpochMilli(decision.decidedAtMillis())),
             decision.delivery(),
+            Delivery.taskOf(decision),
             protocol == Protocol.GOSSIP ? Optional.of(GOSSIP_NOTE) : Optional.empty()));
   }
 }

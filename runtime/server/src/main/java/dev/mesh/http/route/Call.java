@@ -59,7 +59,7 @@ public record Call(
     return parameter(name)
         .map(
             text -> {
-              if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+              if (!text.matches("(?i)true|false|0|no|off")) {
                 throw Problem.invalid(
                     "'%s' must be true or false, not \"%.100s\"".formatted(name, text));
               }
