@@ -65,7 +65,6 @@ final class GroupRouters {
 
   private Optional<Consumer<GroupCall>> replicasAt(PeerId peer) {
     return environment
-        .network()
         .refs()
         .<GroupCall>at(peer, PeerActor.REPLICAS)
         .map(

@@ -102,6 +102,11 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
    * @param directory the latest directory that this peer knows; {@link InitialDirectory} if there
    *     is none yet
    * @param machines opens the groups' state machines
+   * @param refs the actors of other peers
+   * @param admin changes the members of groups
+   * @param replicas receives other peers' calls for groups
+   * @param services carries the messages of services over the streams between replicas
+   * @param links forwards messages of other peers to this peer's {@link LinkResolver}
    */
   public record Environment(
       PeerId self,
@@ -110,24 +115,12 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
       GroupSettings settings,
       StateMachineFactory machines,
       PeerAdmission admission,
-      Network network,
-      Host host) {}
-
-  /**
-   * The parts that communicate with other peers.
-   *
-   * @param refs the actors of other peers
-   * @param admin changes the members of groups
-   * @param replicas receives other peers' calls for groups
-   * @param services carries the messages of services over the streams between replicas
-   * @param links forwards messages of other peers to this peer's {@link LinkResolver}
-   */
-  public record Network(
       PeerRefs refs,
       GroupAdmin admin,
       ReplicaProxy replicas,
       ServiceMessages services,
-      ActorProxy<LinkResolver.Command> links) {}
+      ActorProxy<LinkResolver.Command> links,
+      Host host) {}
 
   /**
    * Callbacks to the peer that runs the manager. Called from several threads; only {@link #onStop}
@@ -291,7 +284,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
             .spawn(replica, "replica-" + group + "-" + ++replicasStarted, ReplicaStreams.loop());
     getContext().watch(actor);
     running.put(group, actor);
-    environment.network().replicas().add(group, actor);
+    environment.replicas().add(group, actor);
   }
 
   private Behavior<GroupMessage> unreadable(GroupId group, Throwable cause) {
@@ -307,7 +300,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
         new UnreadableReplica.Parts(
             group,
             environment.self(),
-            environment.network().admin(),
+            environment.admin(),
             UnreadableReplica.CHECK_INTERVAL,
             getContext().getSelf(),
             stop));
@@ -368,7 +361,7 @@ public final class ReplicaManager extends AbstractBehavior<ReplicaManager.Comman
     ActorRef<GroupMessage> replica = running.remove(group);
     stopping.add(group);
     local.remove(group);
-    environment.network().replicas().remove(group);
+    environment.replicas().remove(group);
     getContext().unwatch(replica);
     getContext().watchWith(replica, whenStopped);
     getContext().stop(replica);

@@ -46,12 +46,11 @@ final class ReplicaStreams implements AutoCloseable {
   /** Opens the streams; waits for the server socket. */
   ReplicaStreams(ActorContext<?> context, ReplicaManager.Environment environment) {
     GroupSettings settings = environment.settings();
-    ReplicaManager.Network network = environment.network();
     EventLoop loop = EventLoop.of(context.getSystem()).join();
     store = environment.store();
     admission = environment.admission();
-    replicas = network.replicas();
-    services = network.services();
+    replicas = environment.replicas();
+    services = environment.services();
     probes = LinkProbes.get(context.getSystem());
     heartbeats =
         new CoalescedHeartbeats(
@@ -74,10 +73,10 @@ final class ReplicaStreams implements AutoCloseable {
     resolver =
         context.spawn(
             LinkResolver.create(
-                environment.self(), network.refs(), links, settings.advertisedLinkPort()),
+                environment.self(), environment.refs(), links, settings.advertisedLinkPort()),
             LinkResolver.NAME,
             loop());
-    network.links().forwardTo(resolver);
+    environment.links().forwardTo(resolver);
     services.sendOver(links);
     probes.sendOver(links, loop);
     store.writeOn(Optional.of(links.afterSending()));

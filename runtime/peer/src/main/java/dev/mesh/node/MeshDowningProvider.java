@@ -13,7 +13,7 @@ import scala.concurrent.duration.FiniteDuration;
  * provider removes no members. {@link PartitionActor} removes them, and only on the side of a
  * partition with a majority of the registered peers.
  */
-public final class MeshDowningProvider extends DowningProvider {
+public class MeshDowningProvider extends DowningProvider {
   private final ActorSystem system;
 
   public MeshDowningProvider(ActorSystem system) {

@@ -186,8 +186,11 @@ final class GroupService {
                         tasks,
                         directory -> directoryActor.tell(new DirectoryActor.Applied(directory))),
                     admission,
-                    new ReplicaManager.Network(
-                        peer.refs(), admin, proxies.replicas(), tasks.messages(), proxies.links()),
+                    peer.refs(),
+                    admin,
+                    proxies.replicas(),
+                    tasks.messages(),
+                    proxies.links(),
                     replicaHost)),
             ReplicaManager.NAME,
             ReplicaManager.dispatcher());
@@ -333,7 +336,8 @@ final class GroupService {
     return new DirectoryActor.Environment(
         peer.id(),
         known,
-        new DirectoryActor.Network(this::knownPeers, id -> peer.refs().at(id, PeerActor.DIRECTORY)),
+        this::knownPeers,
+        id -> peer.refs().at(id, PeerActor.DIRECTORY),
         this::leadsGroup0,
         bound -> random.nextInt(bound),
         DirectoryActor.COMPARE_INTERVAL,

@@ -113,14 +113,8 @@ public final class Peer implements Extension {
         system.systemActorOf(
             PeerGuardian.create(
                 new PeerGuardian.Environment(
-                    settings,
-                    store,
-                    new TaskService.Services(memory, locks, evidence, shards),
-                    updates,
-                    events,
-                    gossip,
-                    lifecycle,
-                    actors)),
+                    settings, store, memory, locks, evidence, shards, updates, events, gossip,
+                    lifecycle, actors)),
             PeerRefs.guardian(incarnation),
             Props.empty());
     this.stop = new GracefulStop(system, stopSettings, this, guardian);

@@ -3,12 +3,15 @@ package dev.mesh.peer;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.lock.service.LockService;
+import dev.mesh.memory.service.MemoryService;
 import dev.mesh.peer.protocols.ClusterMembership;
 import dev.mesh.peer.protocols.DiscoveryActor;
 import dev.mesh.peer.protocols.GossipHub;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.MeshSettings;
+import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
 import dev.mesh.persistence.OpenCalls;
@@ -100,7 +103,10 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   record Environment(
       MeshSettings settings,
       Store store,
-      TaskService.Services services,
+      MemoryService memory,
+      LockService sessions,
+      EvidenceLog evidence,
+      Shards shards,
       PeerUpdates updates,
       MeshEvents events,
       GossipHub gossip,
@@ -153,7 +159,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
             new PeerRefs(context.getSystem()),
             ClusterMembership.hostPort(cluster.selfMember().address()));
     this.protocols = new ProtocolActors(context, peer);
-    environment.services().evidence().reportTo(protocols.recorder());
+    environment.evidence().reportTo(protocols.recorder());
     this.condition = new ConditionPublisher(peer);
     this.members = new ClusterMembership(context.getSystem(), peer, state::reachable);
     // Other peers answer a greeting with messages, so all receivers must exist before discovery.
@@ -161,12 +167,12 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     ActorRef<Command> self = context.getSelf();
     protocols.startHealth(
         environment.store(),
-        environment.services().shards(),
+        environment.shards(),
         () -> tasks.map(TaskService::stalls).orElse(List.of()),
         (id, incarnation) -> self.tell(new PeerFailed(id, incarnation)));
     protocols.startOperations(
         environment.store(), id -> tasks.map(it -> it.handlerOf(id)).orElse(RunningHandler.NONE));
-    environment.services().shards().start(context, peer);
+    environment.shards().start(context, peer);
     environment.serviceActors().onWanted(() -> self.tell(new ChildWanted()));
     // The serializer must know this mesh before the first message arrives.
     metadata.mesh().ifPresent(known -> MeshIdentity.get(context.getSystem()).set(known.id()));
@@ -265,8 +271,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
     TaskService taskService =
         new TaskService(
             getContext().getSystem(),
-            settings,
-            environment.services(),
+            environment,
             peer,
             members::workerLiveness,
             protocols.recorder());
@@ -316,7 +321,7 @@ public final class PeerGuardian extends AbstractBehavior<PeerGuardian.Command> {
   private Behavior<Command> onRetire(Retire retire) {
     protocols.announceStop(members.view().members());
     tasks.ifPresent(TaskService::giveBack);
-    environment.services().shards().retire();
+    environment.shards().retire();
     groups.ifPresentOrElse(
         service -> service.retire(retire.done()), () -> retire.done().complete(null));
     return this;

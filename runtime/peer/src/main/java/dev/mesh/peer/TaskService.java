@@ -73,10 +73,6 @@ final class TaskService {
    */
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(10);
 
-  /** The other services of the peer that tasks use. */
-  record Services(
-      MemoryService memory, LockService sessions, EvidenceLog evidence, Shards shards) {}
-
   private final ActorSystem<?> system;
   private final MeshSettings settings;
   private final MemoryService memory;
@@ -109,13 +105,12 @@ final class TaskService {
    */
   TaskService(
       ActorSystem<?> system,
-      MeshSettings settings,
-      Services services,
+      PeerGuardian.Environment services,
       PeerContext peer,
       Supplier<WorkerLiveness> present,
       ReputationRecorder recorder) {
     this.system = system;
-    this.settings = settings;
+    this.settings = services.settings();
     this.memory = services.memory();
     this.sessions = services.sessions();
     this.evidence = services.evidence();
@@ -149,10 +144,9 @@ final class TaskService {
                 peer.state()::group,
                 present,
                 peer.state()::refusal,
-                new TaskActors.Placement(
-                    id -> peer.state().reputations().getOrDefault(id, Reputation.NEUTRAL),
-                    this::record,
-                    this::ring),
+                id -> peer.state().reputations().getOrDefault(id, Reputation.NEUTRAL),
+                this::record,
+                this::ring,
                 ledger -> finder.orElseThrow().locate(ledger)),
             tasks);
     messages.setReceiver(actors::receive);

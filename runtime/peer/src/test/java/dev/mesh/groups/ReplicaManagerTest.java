@@ -296,12 +296,11 @@ class ReplicaManagerTest {
                 settings,
                 (group, name, discards) -> openMachine(group),
                 new PeerAdmission(SELF, MESH, 0, directory),
-                new ReplicaManager.Network(
-                    refs,
-                    RemoteGroupAdmin.of(kit.system(), settings.calls(), () -> directory, refs),
-                    replicas,
-                    new ServiceMessages(),
-                    new ActorProxy<>()),
+                refs,
+                RemoteGroupAdmin.of(kit.system(), settings.calls(), () -> directory, refs),
+                replicas,
+                new ServiceMessages(),
+                new ActorProxy<>(),
                 new Host())));
   }
 

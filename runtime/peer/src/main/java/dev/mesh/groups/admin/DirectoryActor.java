@@ -72,29 +72,22 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
    * The dependencies of this actor.
    *
    * @param known the latest directory on this peer's disk
-   * @param network the other peers
    * @param isLeader whether this peer leads group 0
    * @param compareInterval the time between two version comparisons while this peer is not
    *     registered
    * @param onChange called with each newer directory; the callback may block on disk I/O
+   * @param others returns the peers to compare with, registered or not
+   * @param actorOf returns the directory actor of a peer; empty if the peer's address is unknown
    */
   public record Environment(
       PeerId self,
       Directory known,
-      Network network,
+      Supplier<Collection<PeerId>> others,
+      Function<PeerId, Optional<ActorRef<Command>>> actorOf,
       BooleanSupplier isLeader,
       RandomSource random,
       Duration compareInterval,
       Consumer<Directory> onChange) {}
-
-  /**
-   * The other peers.
-   *
-   * @param known returns the peers to compare with, registered or not
-   * @param actorOf returns the directory actor of a peer; empty if the peer's address is unknown
-   */
-  public record Network(
-      Supplier<Collection<PeerId>> known, Function<PeerId, Optional<ActorRef<Command>>> actorOf) {}
 
   private final TimerScheduler<Command> timers;
   private final Environment environment;
@@ -166,7 +159,7 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   }
 
   private Behavior<Command> onTick() {
-    List<PeerId> others = new ArrayList<>(environment.network().known().get());
+    List<PeerId> others = new ArrayList<>(environment.others().get());
     others.remove(environment.self());
     environment.random().sample(others, 1).stream()
         .flatMap(peer -> actorOf(peer).stream())
@@ -175,7 +168,7 @@ public final class DirectoryActor extends AbstractBehavior<DirectoryActor.Comman
   }
 
   private Optional<ActorRef<Command>> actorOf(PeerId peer) {
-    return environment.network().actorOf().apply(peer);
+    return environment.actorOf().apply(peer);
   }
 
   private void sendUpdate(ActorRef<Command> peer) {

@@ -90,7 +90,7 @@ final class AuctionActor extends BatchingActor {
     } else if (message instanceof Resumed it && it.desk() == desk) {
       it.work().run();
     } else if (message == RingChanged.NOW) {
-      desk.updateRing(peer.placement().ring().get());
+      desk.updateRing(peer.ring().get());
     } else if (message == TaskMessage.Tidy.NOW) {
       desk.forgetOld(now());
       host.updateFreeDisk();
@@ -103,14 +103,14 @@ final class AuctionActor extends BatchingActor {
     if (frame instanceof TaskFrame.Calls it) {
       it.calls().forEach(call -> desk.receive(sender, call, now));
     } else if (frame instanceof TaskFrame.Report it) {
-      desk.receive(it.report(), peer.placement().reputation().applyAsDouble(sender), now);
+      desk.receive(it.report(), peer.reputation().applyAsDouble(sender), now);
     }
   }
 
   private void openDesk() {
     if (host.needsDesk()) {
       boolean restarted = host.hadDesk();
-      host.open(parts.ledger(), peer.placement().ring().get(), now());
+      host.open(parts.ledger(), peer.ring().get(), now());
       announce(restarted);
     }
   }
@@ -180,7 +180,7 @@ final class AuctionActor extends BatchingActor {
         .ifPresent(
             desk -> {
               desk.tick(peer.present().get(), now()).ifPresent(it -> check(it, desk));
-              desk.takeRuns().forEach(peer.placement().recordRuns());
+              desk.takeRuns().forEach(peer.recordRuns());
             });
   }
 

@@ -54,6 +54,9 @@ public final class TaskActors {
    * @param readOnly returns the reason why this peer refuses writes now, if it does
    * @param locate asks the sharded entity of a ledger for its leader; the answer goes to {@link
    *     #updateLeader}
+   * @param reputation returns the reputation of a peer, 0 to 1
+   * @param recordRuns records the results of handlers at a peer
+   * @param ring returns the ring for tasks that are placed by hash
    */
   public record Environment(
       PeerId self,
@@ -62,7 +65,9 @@ public final class TaskActors {
       Function<GroupId, Optional<GroupStatus>> replica,
       Supplier<WorkerLiveness> present,
       Supplier<Optional<String>> readOnly,
-      Placement placement,
+      ToDoubleFunction<PeerId> reputation,
+      BiConsumer<PeerId, Desk.RunCounts> recordRuns,
+      Supplier<HashPlacement> ring,
       IntConsumer locate) {
     int ledgers() {
       return directory.get().ledgers().size();
@@ -72,18 +77,6 @@ public final class TaskActors {
       return directory.get().ledgers().stream().skip(ledger).findFirst().flatMap(replica);
     }
   }
-
-  /**
-   * What an auction knows about peers besides their bids.
-   *
-   * @param reputation returns the reputation of a peer, 0 to 1
-   * @param recordRuns records the results of handlers at a peer
-   * @param ring returns the ring for tasks that are placed by hash
-   */
-  public record Placement(
-      ToDoubleFunction<PeerId> reputation,
-      BiConsumer<PeerId, Desk.RunCounts> recordRuns,
-      Supplier<HashPlacement> ring) {}
 
   /**
    * The tasks at this peer's worker.

@@ -79,8 +79,8 @@ class DirectoryActorTest {
             new DirectoryActor.Environment(
                 SELF,
                 known,
-                new DirectoryActor.Network(
-                    () -> List.of(SELF, OTHER), peer -> Optional.ofNullable(peers.get(peer))),
+                () -> List.of(SELF, OTHER),
+                peer -> Optional.ofNullable(peers.get(peer)),
                 () -> isLeader,
                 bound -> 0,
                 interval,
