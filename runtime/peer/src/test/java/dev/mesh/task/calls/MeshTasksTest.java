@@ -415,6 +415,8 @@ class MeshTasksTest {
             null,
             () -> Optional.of("this peer is read-only"),
             null,
+            null,
+            null,
             null);
     TaskSettings settings = TaskSettings.of(app.system().settings().config());
     ReplicatedLog log = ReplicatedLogExtension.get(app.system()).log();
