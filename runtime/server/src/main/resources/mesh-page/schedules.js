@@ -3,6 +3,7 @@
 import { call } from './api.js';
 import { ago, badge, el, figure, fill, form, table, time } from './dom.js';
 import { pageLinks, withQuery } from './paging.js';
+import { taskLink } from './taskapi.js';
 
 const ADDRESS = '#/schedules';
 const PAGE_SIZE = 50;
@@ -20,7 +21,6 @@ const OUTCOMES = {
 };
 
 const schedulePath = name => `/v1/schedules/${encodeURIComponent(name)}`;
-const taskLink = (id, content) => el('a', { href: `#/tasks/${encodeURIComponent(id)}` }, content);
 const kindLink = ({ kind }) => el('a', { href: withQuery('#/tasks', { kind }) }, kind);
 const nextTime = it => it.paused ? badge('paused', 'warn') : ago(it.next);
 
@@ -57,7 +57,7 @@ export const schedule = ({ id, live }) => [
     table(it.runs, 'The schedule has not run yet.', {
       Time: run => time(run.time),
       Outcome: outcome,
-      Details: run => run.outcome === 'submitted' ? taskLink(run.task, run.task) : run.error ?? OUTCOMES[run.outcome].note,
+      Details: run => run.outcome === 'submitted' ? taskLink(run.task) : run.error ?? OUTCOMES[run.outcome].note,
     }),
     payload('Payload', it.task.payload),
     payload('Payload, in Base64', it.task.payloadBase64),
