@@ -185,7 +185,7 @@ public record BackupFolder(Path root) {
     return Optional.of(backup.resolve(PBFT));
   }
 
-  static Manifest manifestOf(Path backup) throws IOException {
+  public static Manifest manifestOf(Path backup) throws IOException {
     Path file = backup.resolve(MANIFEST);
     try {
       return JsonValues.read(Bytes.wrap(Files.readAllBytes(file)), Manifest.class);

@@ -98,38 +98,39 @@ public record Backups(
     if (overview.size() < directory.groups().size()) {
       return CompletableFuture.completedStage(Optional.empty());
     }
-    Checkpoints checkpoints = new Checkpoints(overview.subList(1, overview.size()));
+    List<GroupOverview> groups = overview.subList(1, overview.size());
     if (directory.levels().current() < Build.LEVEL_2) {
-      return copyApart(checkpoints, "the mesh is at feature level 1", "finish the upgrade");
+      return copyApart(groups, "the mesh is at feature level 1", "finish the upgrade");
     }
-    return new ConsistentCut(checkpoints)
-        .make()
-        .thenCompose(
-            cut ->
-                cut.isPresent()
-                    ? manifest(checkpoints.id, cut.get(), checkpoints::listFiles)
-                    : copyApart(
-                        checkpoints,
-                        "the groups have not all stood still",
-                        "look for a slow peer or disk"))
-        .whenComplete(
-            (manifest, failure) -> {
-              if (failure != null) {
-                end(checkpoints.id);
-              }
-            });
+    Checkpoints checkpoints = new Checkpoints("", groups);
+    return checkpoints.endOnFailure(
+        new ConsistentCut(checkpoints)
+            .make()
+            .thenCompose(
+                cut -> {
+                  if (cut.isPresent()) {
+                    return manifest(checkpoints.id, cut.get(), checkpoints::listFiles);
+                  }
+                  end(checkpoints.id);
+                  return copyApart(
+                      groups,
+                      "the groups have not all stood still",
+                      "look for a slow peer or disk");
+                }));
   }
 
   /** Makes a backup that is no {@link ConsistentCut}, which is better than none. */
   private CompletionStage<Optional<Manifest>> copyApart(
-      Checkpoints checkpoints, String why, String remedy) {
+      List<GroupOverview> groups, String why, String remedy) {
     LOG.warn(
         "This backup copies the Raft groups at different instants, because {}. A restore may lack tasks that schedules submit meanwhile; {}, and back up again",
         why,
         remedy);
-    return checkpoints
-        .readIndexes()
-        .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::create));
+    Checkpoints checkpoints = new Checkpoints(Manifest.APART, groups);
+    return checkpoints.endOnFailure(
+        checkpoints
+            .readIndexes()
+            .thenCompose(plan -> manifest(checkpoints.id, plan, checkpoints::create)));
   }
 
   /** Reads the level after the checkpoints exist, because it may have risen in the meantime. */
@@ -158,11 +159,12 @@ public record Backups(
 
   /** The checkpoints of one backup, at the peers that its groups are copied from. */
   private final class Checkpoints implements ConsistentCut.Steps {
-    private final String id = UUID.randomUUID().toString();
+    private final String id;
     private final List<GroupOverview> groups;
     private final Map<GroupId, PeerId> sources = new HashMap<>();
 
-    Checkpoints(List<GroupOverview> groups) {
+    Checkpoints(String prefix, List<GroupOverview> groups) {
+      this.id = prefix + UUID.randomUUID();
       this.groups = groups;
       Set<PeerId> chosen = new LinkedHashSet<>(List.of(state.self()));
       for (GroupOverview group : groups) {
@@ -196,6 +198,15 @@ public record Backups(
     @Override
     public void hold(Duration limit) {
       tellAll(new CheckpointActor.Hold(limit.toMillis()));
+    }
+
+    <T> CompletionStage<T> endOnFailure(CompletionStage<T> work) {
+      return work.whenComplete(
+          (result, failure) -> {
+            if (failure != null) {
+              end(id);
+            }
+          });
     }
 
     CompletionStage<List<Manifest.StoreFile>> listFiles(List<Manifest.Group> plan) {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -30,6 +31,11 @@ public record Manifest(
     List<Group> groups,
     Map<String, Long> pbftGroups,
     List<StoreFile> files) {
+  /**
+   * Begins the id of a backup that is no {@link ConsistentCut}. Release 0.3 refuses a new field.
+   */
+  static final String APART = "apart-";
+
   public Manifest {
     pbftGroups = Objects.requireNonNullElse(pbftGroups, Map.of()); // absent in older backups
     level = Math.max(level, Build.BASE_LEVEL); // absent in older backups
@@ -43,6 +49,13 @@ public record Manifest(
       Map<String, Long> pbftGroups,
       List<StoreFile> files) {
     this(id, slicedGroups, Build.BASE_LEVEL, groups, pbftGroups, files);
+  }
+
+  /** Returns what an operator must know if the groups were copied at different instants. */
+  public Optional<String> warning() {
+    return Optional.of(
+            "this backup has the Raft groups of different instants, so a restore may lack tasks that schedules submitted meanwhile; the log of the peer that made it says why")
+        .filter(text -> id.startsWith(APART));
   }
 
   /** A group at one commit index, and the peer whose checkpoint contains the group. */

@@ -54,6 +54,7 @@ public final class BackupCommand implements Callable<Integer> {
       BackupFolder.Download download =
           (file, offset) -> peer.readBackup(manifest.id(), file.peer(), file.name(), offset);
       print(new BackupFolder(folder).save(manifest, download, pbft));
+      manifest.warning().ifPresent(it -> mesh.console().report("mesh: " + it));
     } finally {
       end(peer, manifest.id());
     }

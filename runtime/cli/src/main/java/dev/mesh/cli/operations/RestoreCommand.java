@@ -71,6 +71,9 @@ public final class RestoreCommand implements Callable<Integer> {
                             .formatted(folder)));
     Optional<Path> pbft = BackupFolder.pbftFileOf(backup).map(Path::toAbsolutePath);
     print(backup, Restore.into(data, name, backup, ledgers.orElse(LedgerChoice.ANY)), pbft);
+    BackupFolder.manifestOf(backup)
+        .warning()
+        .ifPresent(it -> Console.of(spec).report("mesh: " + it));
     return ExitCode.DONE;
   }
 

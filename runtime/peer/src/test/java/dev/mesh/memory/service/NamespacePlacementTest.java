@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.MeshOfOne;
+import dev.mesh.backup.BackupFolder;
+import dev.mesh.backup.Manifest;
 import dev.mesh.backup.Restore;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.Memory;
@@ -164,6 +166,9 @@ class NamespacePlacementTest {
     for (String name : NAMES) {
       assertTrue(Stages.await(app.mesh().memory(name).get("key")).isPresent(), name);
     }
-    return app.mesh().backUp(folder.resolve("backups"));
+    Path backup = app.mesh().backUp(folder.resolve("backups"));
+    Manifest manifest = BackupFolder.manifestOf(backup);
+    assertEquals(manifest.level() < Build.LEVEL_2, manifest.warning().isPresent());
+    return backup;
   }
 }
