@@ -223,8 +223,7 @@
               <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>
-              <sourceFileExclude>dev/mesh/client/TaskAnswers.java</sourceFileExclude>
-              <sourceFileExclude>dev/mesh/client/TaskRequests.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/TaskCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>

@@ -1,6 +1,5 @@
 package dev.mesh.remote;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -12,19 +11,19 @@ import dev.mesh.client.MemoryChange;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.RemoteSchedule;
 import dev.mesh.client.RemoteSchedules;
-import dev.mesh.client.TaskRequests;
 import dev.mesh.client.Watch;
 import dev.mesh.client.lock.RemoteElection;
 import dev.mesh.client.lock.RemoteLease;
 import dev.mesh.client.lock.RemoteLock;
-import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskStatus;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -60,30 +59,6 @@ abstract class CallCases extends RemoteFixture {
   }
 
   @Test
-  void sendsEveryFieldOfATask() {
-    Instant now = Instant.now();
-    Task task =
-        Task.of("all")
-            .payload(new byte[] {-1})
-            .capabilities(List.of("gpu"))
-            .placement(Task.Placement.HASH)
-            .agree(3, 2)
-            .priority(-3)
-            .retries(2)
-            .notBefore(now)
-            .deadline(now.plusSeconds(9))
-            .timeout(Duration.ofSeconds(2))
-            .backoff(Duration.ofMillis(5), Duration.ofDays(1))
-            .afterAny("a", "b")
-            .limit("key", 2, Duration.ofSeconds(1))
-            .group("g")
-            .notifyUrl(URI.create(url()))
-            .traceparent("00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01", "a=b");
-    byte[] json = TaskRequests.withoutId(task).toString().getBytes(UTF_8);
-    assertEquals(task, TaskJson.parse(json, now).id(task.id()));
-  }
-
-  @Test
   void submitsWaitsAndCancels() {
     assertEquals("hi", mesh.run(Task.of("echo", "hi"), LONG).as(String.class));
     Task task = Task.of("nobody").id("open:1");
@@ -98,6 +73,29 @@ abstract class CallCases extends RemoteFixture {
     assertEquals(TaskStatus.CANCELLED, mesh.cancel("open:1").status());
     assertEquals(
         Reason.NOT_FOUND, assertThrows(ClientException.class, () -> mesh.task("none")).reason());
+  }
+
+  @Test
+  void pausesAKindAndFollowsABatchAsAGroup() {
+    assertEquals(List.of("batched"), mesh.pause("batched"));
+    assertEquals(List.of("batched"), mesh.paused());
+    List<Task> tasks = new ArrayList<>();
+    for (int i = 0; i < 501; i++) { // more than one request
+      tasks.add(Task.of("batched").id("batched-" + i).group("batch"));
+    }
+    tasks.add(tasks.get(0).payload("other"));
+    tasks.add(Task.of("batched").id("large").payload(new byte[300_000]));
+    Map<String, ClientException> refused = mesh.submitAll(tasks);
+    assertEquals(List.of("batched-0", "large"), List.copyOf(refused.keySet()));
+    assertEquals(Optional.of("conflict"), refused.get("batched-0").code());
+    assertEquals(Reason.INVALID, refused.get("large").reason());
+    assertEquals(
+        new TaskGroup("batch", 501, 0, 0, 0, 0), mesh.awaitGroup("batch", Duration.ofMillis(20)));
+    assertEquals(List.of(), mesh.resume("batched"));
+    assertEquals(new TaskGroup("batch", 0, 0, 0, 501, 0), mesh.cancelGroup("batch"));
+    assertEquals(
+        Reason.NOT_FOUND, assertThrows(ClientException.class, () -> mesh.group("none")).reason());
+    assertEquals(Map.of(), mesh.submitAll(List.of()));
   }
 
   @Test

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RemoteClientTest {
   @BeforeAll
   static void start(@TempDir Path folder) {
-    RemoteFixture.node = TestNode.start(folder, "");
+    RemoteFixture.node = TestNode.start(folder, "mesh.tasks.notify { hosts = [\"127.0.0.1\"], secret = only-for-this-test }");
     RemoteFixture.node
         .mesh()
         .session()
@@ -28,6 +28,12 @@ class RemoteClientTest {
 
   @Nested
   class Calls extends CallCases {}
+
+  @Nested
+  class RoundTrip extends RoundTripCases {}
+
+  @Nested
+  class Released extends ReleasedCases {}
 
   @Nested
   class SharedMemory extends MemoryCases {}

@@ -27,6 +27,7 @@ public final class ClientException extends MeshException {
   private final boolean outcomeKnown;
   private final boolean isTemporary;
   private final String code;
+  private final String subject;
 
   /** Creates the exception for a request that has changed nothing. */
   public ClientException(Reason reason, String message) {
@@ -34,13 +35,19 @@ public final class ClientException extends MeshException {
   }
 
   ClientException(Reason reason, String message, boolean outcomeKnown, boolean isTemporary) {
-    this(reason, message, outcomeKnown, isTemporary, "");
+    this(reason, message, outcomeKnown, isTemporary, "", "");
   }
 
   ClientException(
-      Reason reason, String message, boolean outcomeKnown, boolean isTemporary, String code) {
+      Reason reason,
+      String message,
+      boolean outcomeKnown,
+      boolean isTemporary,
+      String code,
+      String subject) {
     super(message);
     this.code = code;
+    this.subject = subject;
     this.reason = reason;
     this.outcomeKnown = outcomeKnown;
     this.isTemporary = isTemporary;
@@ -56,6 +63,14 @@ public final class ClientException extends MeshException {
    */
   public Optional<String> code() {
     return Optional.of(code).filter(it -> !it.isEmpty());
+  }
+
+  /**
+   * Returns whether a peer has refused the request with this {@link dev.mesh.wire.Refusal#subject}.
+   */
+  @API(status = API.Status.INTERNAL)
+  public boolean isAbout(String wanted) {
+    return subject.equals(wanted);
   }
 
   /** Returns the result of a call; empty if a peer refuses the call with this {@link #code}. */

@@ -1,7 +1,7 @@
 package dev.mesh.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.wire.Refusal;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -19,28 +19,36 @@ import javax.net.ssl.SSLException;
  * @param remedy what the user can do; empty if {@code why} already includes the remedy
  * @param isTemporary whether the same request may succeed later
  * @param code see {@link ClientException#code}
+ * @param subject see {@link Refusal#subject}; may be empty
  */
 record Failure(
-    URI peer, Reason reason, String why, String remedy, boolean isTemporary, String code) {
+    URI peer,
+    Reason reason,
+    String why,
+    String remedy,
+    boolean isTemporary,
+    String code,
+    String subject) {
   /** The JDK's message for a connection that the server closed. */
   private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
 
   private static final Set<Integer> RETRIED_STATUS = Set.of(429, 503);
 
   private Failure(URI peer, Reason reason, String why, String remedy, boolean isTemporary) {
-    this(peer, reason, why, remedy, isTemporary, "");
+    this(peer, reason, why, remedy, isTemporary, "", "");
   }
 
   /**
    * Explains an answer with an error status, which may also come from a proxy or another server.
    */
-  static Failure refusal(URI peer, HttpResponse<?> response, JsonNode problem) {
+  static Failure refusal(URI peer, HttpResponse<?> response, Refusal problem) {
     int status = response.statusCode();
-    String code = problem.path("error").asText();
-    String message = problem.path("message").asText();
+    String code = problem.error();
+    String message = problem.message();
+    String subject =
+        problem.subject().or(() -> OldSentences.subjectOf(problem.message())).orElse("");
     // Only a 404 in the form of the mesh, from a route that exists, says that a thing is missing.
-    boolean isMissing =
-        !code.isEmpty() && !message.isEmpty() && !message.startsWith("there is no route ");
+    boolean isMissing = !code.isEmpty() && !message.isEmpty() && !subject.equals(Refusal.ROUTE);
     if (message.isEmpty()) {
       message = "'%s' answered with status %d; is it a peer?".formatted(response.uri(), status);
     } else if (status == 404 && !isMissing) {
@@ -53,7 +61,21 @@ record Failure(
           case 503 -> Reason.UNAVAILABLE;
           default -> Reason.FAILED;
         };
-    return new Failure(peer, reason, message, "", RETRIED_STATUS.contains(status), code);
+    return new Failure(peer, reason, message, "", RETRIED_STATUS.contains(status), code, subject);
+  }
+
+  /** Explains the refusal of one task of a batch, which has no status of its own. */
+  static ClientException ofItem(Refusal item) {
+    Reason reason =
+        switch (item.error()) {
+          case "invalid", "too-large" -> Reason.INVALID;
+          case "not-found" -> Reason.NOT_FOUND;
+          case "read-only", "unavailable", "starting" -> Reason.UNAVAILABLE;
+          default -> Reason.FAILED;
+        };
+    boolean isTemporary = reason == Reason.UNAVAILABLE || item.error().equals("too-much");
+    return new ClientException(
+        reason, item.message(), item.outcomeKnown().orElse(true), isTemporary, item.error(), "");
   }
 
   static Failure timeout(URI peer, HttpTimeoutException e) {
@@ -93,7 +115,8 @@ record Failure(
         remedy.isEmpty() ? why : peer + ": " + why + "; " + remedy,
         outcomeKnown,
         isTemporary,
-        code);
+        code,
+        subject);
   }
 
   /**
@@ -116,6 +139,7 @@ record Failure(
         "all peers failed:" + each + remedy,
         outcomeKnown,
         failures.stream().anyMatch(Failure::isTemporary),
-        main.code());
+        main.code(),
+        main.subject());
   }
 }

@@ -4,6 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.wire.Refusal;
+import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -298,7 +301,7 @@ public final class MeshClient {
         if (response.statusCode() < 300 || isRpcError(call, response)) {
           return response;
         }
-        JsonNode problem = problem(content.apply(response.body()));
+        Refusal problem = refusal(content.apply(response.body()));
         failure = Failure.refusal(peers.get(peer), response, problem);
         outcomeKnown &= call.isRead() || response.statusCode() < 500 || hadNoEffect(problem);
         if (failure.isTemporary()) {
@@ -380,8 +383,16 @@ public final class MeshClient {
    * Returns whether a peer says that a write had no effect. An error in another format, for example
    * from a proxy, leaves the outcome unknown.
    */
-  private static boolean hadNoEffect(JsonNode problem) {
-    return problem.path("outcomeKnown").asBoolean(problem.has("error"));
+  private static boolean hadNoEffect(Refusal problem) {
+    return problem.outcomeKnown().orElse(!problem.error().isEmpty());
+  }
+
+  private static Refusal refusal(byte[] body) {
+    try {
+      return Wire.read(problem(body), Refusal.class);
+    } catch (WireException otherForm) {
+      return new Refusal("", "", Optional.empty(), Optional.empty());
+    }
   }
 
   private static JsonNode problem(byte[] body) {

@@ -258,7 +258,8 @@ public final class RemoteMemory {
         "too many others change '%s' at the same time; try again".formatted(key),
         true,
         true,
-        "too-much");
+        "too-much",
+        "");
   }
 
   /** Deletes a key, and returns whether it existed. */

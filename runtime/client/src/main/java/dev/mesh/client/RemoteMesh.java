@@ -1,22 +1,25 @@
 package dev.mesh.client;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.json.MeshJson;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.json.NewTask;
 import java.net.URI;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
-import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -38,6 +41,8 @@ import java.util.stream.Stream;
  */
 public record RemoteMesh(MeshClient client) {
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+  private static final int BATCH_TASKS = 500;
+  private static final int BATCH_BYTES = 1 << 20;
 
   /**
    * Creates a client that tries these peers one after the other and sends no access token. For a
@@ -54,7 +59,7 @@ public record RemoteMesh(MeshClient client) {
   public String submit(String kind, byte[] payload) {
     ObjectNode task = MeshClient.MAPPER.createObjectNode();
     String id = UUID.randomUUID().toString();
-    client.post("/v1/tasks", task.put("id", id).put("kind", kind).put("payloadBase64", payload));
+    calls().submit(task.put("id", id).put("kind", kind).put("payloadBase64", payload));
     return id;
   }
 
@@ -63,17 +68,45 @@ public record RemoteMesh(MeshClient client) {
    * task again; a different task under the same id fails with the code {@code conflict}.
    */
   public String submit(Task task) {
-    client.post("/v1/tasks", TaskRequests.withId(task));
+    calls().submit(NewTask.write(task));
     return task.id();
+  }
+
+  /**
+   * Submits many tasks, in their order and with few requests. The mesh may accept some and refuse
+   * others. If this method fails, it is safe to submit all tasks again.
+   *
+   * @return why tasks were refused, by their ids; empty if a majority has stored all
+   */
+  public Map<String, ClientException> submitAll(List<Task> tasks) {
+    List<ObjectNode> all = tasks.stream().map(NewTask::write).toList();
+    Map<String, ClientException> refused = new LinkedHashMap<>();
+    for (int first = 0, end; first < all.size(); first = end) {
+      end = endOfBatch(tasks, first);
+      List<TaskCalls.Item> answers = calls().submitAll(all.subList(first, end), Duration.ZERO);
+      for (int i = first; i < end; i++) {
+        String id = tasks.get(i).id();
+        answers.get(i - first).refusal().ifPresent(it -> refused.put(id, Failure.ofItem(it)));
+      }
+    }
+    return refused;
+  }
+
+  private static int endOfBatch(List<Task> tasks, int first) {
+    int end = first;
+    for (long bytes = 0; end < tasks.size() && end - first < BATCH_TASKS && bytes < BATCH_BYTES; ) {
+      bytes += tasks.get(end++).payload().length();
+    }
+    return end;
   }
 
   /** Submits a task and waits like {@link #result}. A short task needs only one request. */
   public TaskResult run(Task task, Duration timeout) {
     long startNanos = System.nanoTime();
-    Duration wait = nextWait(timeout, startNanos);
-    TaskView view =
-        TaskAnswers.view(client.post("/v1/tasks?wait=" + wait, TaskRequests.withId(task), wait));
-    return resultOf(awaitRest(view, timeout, startNanos), timeout);
+    TaskView view = calls().submit(NewTask.write(task), TaskCalls.nextWait(timeout, 0)).value();
+    Duration rest = timeout.minusNanos(System.nanoTime() - startNanos);
+    return resultOf(
+        view.status().terminal() || rest.isNegative() ? view : await(task.id(), rest), timeout);
   }
 
   /** Returns the present state of a task. */
@@ -83,25 +116,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Waits for the end of a task, for at most {@code wait}, and returns its state at that time. */
   public TaskView await(String id, Duration wait) {
-    long startNanos = System.nanoTime();
-    return awaitRest(poll(id, nextWait(wait, startNanos)), wait, startNanos);
-  }
-
-  private TaskView awaitRest(TaskView first, Duration wait, long startNanos) {
-    TaskView task = first;
-    while (!task.status().terminal() && !nextWait(wait, startNanos).isZero()) {
-      task = poll(task.id(), nextWait(wait, startNanos));
-    }
-    return task;
-  }
-
-  private TaskView poll(String id, Duration wait) {
-    return TaskAnswers.view(client.get(taskPath(id) + "?wait=" + wait, wait));
-  }
-
-  private static Duration nextWait(Duration wait, long startNanos) {
-    Duration rest = wait.minusNanos(System.nanoTime() - startNanos).truncatedTo(ChronoUnit.MILLIS);
-    return rest.isNegative() ? Duration.ZERO : Collections.min(List.of(rest, RETRY_TIMEOUT));
+    return calls().await(id, wait).value();
   }
 
   /**
@@ -144,47 +159,82 @@ public record RemoteMesh(MeshClient client) {
 
   /** Sends a signal, of which only the first value counts; see {@link Tasks#signal}. */
   public TaskView signal(String id, String name, byte[] value) {
-    return TaskAnswers.view(client.post(signalPath(id, name), value));
+    return calls().signal(id, name, Optional.empty(), value).value();
   }
 
   /** Queues a signal once for each {@code signalId}; see {@link Tasks#queueSignal}. */
   public TaskView queueSignal(String id, String name, String signalId, byte[] value) {
-    return TaskAnswers.view(
-        client.post(signalPath(id, name) + "?id=" + Urls.encode(signalId), value));
+    return calls().signal(id, name, Optional.of(signalId), value).value();
   }
 
   /** Cancels a task unless it has ended, and returns its new state; see {@link Tasks#cancel}. */
   public TaskView cancel(String id) {
-    return TaskAnswers.view(client.delete(taskPath(id)));
+    return calls().cancel(id).value();
   }
 
   /** Runs a failed task again, and returns its new state; see {@link Tasks#retry}. */
   public TaskView retry(String id) {
-    return TaskAnswers.view(client.writeForJson("POST", taskPath(id) + "/retry", new byte[0]));
-  }
-
-  private static String signalPath(String id, String name) {
-    return taskPath(id) + "/signals/" + Urls.encode(name);
-  }
-
-  private static String taskPath(String id) {
-    return "/v1/tasks/" + Urls.encode(id);
+    return calls().retryOnce(id).value();
   }
 
   /** Returns the present state of a task, with its payload and its times. */
   public TaskDetails describe(String id) {
-    return TaskAnswers.details(client.get(taskPath(id)));
+    return details(calls().get(id).json());
+  }
+
+  private static TaskDetails details(JsonNode task) {
+    return TaskCalls.details(task)
+        .orElseThrow(
+            () ->
+                new ClientException(
+                    Reason.FAILED, "the peer sends no times of tasks; upgrade the mesh"));
   }
 
   /** Returns a page of the tasks that match, and a cursor if there are more. */
   public TaskPage search(TaskSearch search) {
     Page page = Page.read(client, Urls.tasks(search));
-    return new TaskPage(page.items().valueStream().map(TaskAnswers::details).toList(), page.next());
+    return new TaskPage(page.items().valueStream().map(RemoteMesh::details).toList(), page.next());
   }
 
   /** Returns the numbers of tasks by kind and state. */
   public TaskCounts counts() {
-    return TaskAnswers.counts(client.get("/v1/counts"));
+    return Reply.of(client.get("/v1/counts"), TaskCounts.class).value();
+  }
+
+  /**
+   * Returns the number of tasks in a group. Fails with {@code NOT_FOUND} if the mesh keeps none.
+   */
+  public TaskGroup group(String name) {
+    return awaitGroup(name, Duration.ZERO);
+  }
+
+  /** Waits for the end of a group, for at most {@code wait}; see {@link Tasks#awaitGroup}. */
+  public TaskGroup awaitGroup(String name, Duration wait) {
+    return calls().awaitGroup(name, wait).value();
+  }
+
+  /** Cancels the open tasks of a group. Returns when they have ended, or no more of them end. */
+  public TaskGroup cancelGroup(String name) {
+    return calls().cancelGroup(name).value();
+  }
+
+  /** Keeps the tasks of a kind waiting, and returns all paused kinds; see {@link Tasks#pause}. */
+  public List<String> pause(String kind) {
+    return calls().setPaused(kind, true).value().paused();
+  }
+
+  /** Ends the pause of a kind, and returns the kinds that are still paused. */
+  public List<String> resume(String kind) {
+    return calls().setPaused(kind, false).value().paused();
+  }
+
+  /** Returns the paused kinds. */
+  public List<String> paused() {
+    return calls().paused().value().paused();
+  }
+
+  private TaskCalls calls() {
+    return new TaskCalls(client);
   }
 
   /** Returns the calls for tasks that run at set times. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
+import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -109,7 +110,7 @@ public final class RemoteSchedules {
             Optional.of(schedule.zone().getId()),
             Optional.of(schedule.missed().name().toLowerCase(Locale.ROOT)),
             Optional.of(schedule.overlap().name().toLowerCase(Locale.ROOT)),
-            TaskRequests.withoutId(schedule.task())));
+            NewTask.writeWithoutId(schedule.task())));
   }
 
   @API(status = API.Status.INTERNAL)

@@ -1,5 +1,7 @@
 package dev.mesh.task;
 
+import dev.mesh.wire.Wire;
+
 /**
  * The rule for verified execution: a task runs at several peers, and a result counts only if enough
  * of them return exactly the same bytes.
@@ -7,6 +9,7 @@ package dev.mesh.task;
  * @param of the number of different peers that run the task, 2 to 9
  * @param matching the number of equal results that are needed; must be a majority of those peers
  */
+@Wire.Described(like = "{\"of\":3,\"matching\":2}")
 public record Agreement(int of, int matching) {
   /**
    * The longest suffix of a run's id. That id is the task's id, followed by a random part and a

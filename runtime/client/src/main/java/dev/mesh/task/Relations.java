@@ -105,7 +105,7 @@ public record Relations(
     return new Relations(after, anyEnd, limit, group, Optional.of(value), traceparent, tracestate);
   }
 
-  Relations withTrace(String parent, Optional<String> state) {
-    return new Relations(after, anyEnd, limit, group, notifyUrl, Optional.of(parent), state);
+  Relations withTrace(Optional<String> parent, Optional<String> state) {
+    return new Relations(after, anyEnd, limit, group, notifyUrl, parent, state);
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.Wire;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,6 +31,7 @@ import java.util.UUID;
  * @param relations how the task relates to others
  * @param retries the number of retries after failures of the handler, 0 to 100. The loss of a peer
  *     does not count
+ * @param metadata what the mesh passes on unchanged. Its trace is always that of {@code relations}
  */
 public record Task(
     String id,
@@ -39,7 +41,8 @@ public record Task(
     int priority,
     Timing timing,
     Relations relations,
-    int retries) {
+    int retries,
+    TaskMetadata metadata) {
 
   public static final int MAX_CAPABILITIES = 20;
   public static final int MAX_AVOIDED = 20;
@@ -136,6 +139,7 @@ public record Task(
    * @param first the pause after the first failure, at least 1 ms; each further failure doubles it
    * @param longest the limit for all pauses, at most 30 days
    */
+  @Wire.Described(like = "{\"first\":\"1s\",\"longest\":\"1m\"}")
   public record Backoff(Duration first, Duration longest) {
     public Backoff {
       TaskChecks.checkBackoff(first, longest);
@@ -151,6 +155,7 @@ public record Task(
    * @param per the period of a rate limit, 100 ms to one day; if empty, {@code max} limits how many
    *     tasks run at the same time
    */
+  @Wire.Described(as = "a limit", like = "{\"key\":\"github\",\"max\":10,\"per\":\"1s\"}")
   public record Limit(String key, int max, Optional<Duration> per) {
     /**
      * Validates all components.
@@ -174,6 +179,20 @@ public record Task(
     TaskChecks.checkRange("priority", priority, -MAX_PRIORITY, MAX_PRIORITY);
     TaskChecks.checkRange("retries", retries, 0, MAX_RETRIES);
     TaskChecks.checkDerivedIds(id, peer, relations);
+    metadata = metadata.withTrace(relations.traceparent(), relations.tracestate());
+  }
+
+  /** Creates a task whose only metadata is its trace. */
+  public Task(
+      String id,
+      String kind,
+      Bytes payload,
+      PeerChoice peer,
+      int priority,
+      Timing timing,
+      Relations relations,
+      int retries) {
+    this(id, kind, payload, peer, priority, timing, relations, retries, TaskMetadata.NONE);
   }
 
   /**
@@ -225,7 +244,7 @@ public record Task(
   }
 
   public Task id(String value) {
-    return new Task(value, kind, payload, peer, priority, timing, relations, retries);
+    return new Task(value, kind, payload, peer, priority, timing, relations, retries, metadata);
   }
 
   public Task payload(byte[] bytes) {
@@ -233,7 +252,7 @@ public record Task(
   }
 
   public Task payload(Bytes value) {
-    return new Task(id, kind, value, peer, priority, timing, relations, retries);
+    return new Task(id, kind, value, peer, priority, timing, relations, retries, metadata);
   }
 
   /** Sets the payload to a text in UTF-8. */
@@ -284,11 +303,11 @@ public record Task(
   }
 
   private Task peer(PeerChoice value) {
-    return new Task(id, kind, payload, value, priority, timing, relations, retries);
+    return new Task(id, kind, payload, value, priority, timing, relations, retries, metadata);
   }
 
   public Task priority(int value) {
-    return new Task(id, kind, payload, peer, value, timing, relations, retries);
+    return new Task(id, kind, payload, peer, value, timing, relations, retries, metadata);
   }
 
   public Task notBefore(Instant time) {
@@ -327,7 +346,7 @@ public record Task(
   }
 
   private Task timing(Timing value) {
-    return new Task(id, kind, payload, peer, priority, value, relations, retries);
+    return new Task(id, kind, payload, peer, priority, value, relations, retries, metadata);
   }
 
   /**
@@ -395,13 +414,18 @@ public record Task(
    * OpenTelemetry's current span at the submission.
    */
   public Task traceparent(String value) {
-    return relations(relations.withTrace(value, Optional.empty()));
+    return relations(relations.withTrace(Optional.of(value), Optional.empty()));
   }
 
   /** Sets the parent of the task's spans with its W3C {@code tracestate}, which may be empty. */
   public Task traceparent(String value, String tracestate) {
-    return relations(
-        relations.withTrace(value, Optional.of(tracestate).filter(it -> !it.isEmpty())));
+    return metadata(metadata.withTrace(Optional.of(value), Optional.of(tracestate)));
+  }
+
+  /** Replaces the metadata, with its trace. */
+  public Task metadata(TaskMetadata value) {
+    Relations traced = relations.withTrace(value.traceparent(), value.tracestate());
+    return new Task(id, kind, payload, peer, priority, timing, traced, retries, value);
   }
 
   public static boolean isTraceparent(String text) {
@@ -409,11 +433,11 @@ public record Task(
   }
 
   private Task relations(Relations value) {
-    return new Task(id, kind, payload, peer, priority, timing, value, retries);
+    return new Task(id, kind, payload, peer, priority, timing, value, retries, metadata);
   }
 
   public Task retries(int count) {
-    return new Task(id, kind, payload, peer, priority, timing, relations, count);
+    return new Task(id, kind, payload, peer, priority, timing, relations, count, metadata);
   }
 
   /**

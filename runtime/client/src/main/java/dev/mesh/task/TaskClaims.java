@@ -1,6 +1,7 @@
 package dev.mesh.task;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -70,7 +71,8 @@ public interface TaskClaims {
   record Claimable(List<Preview> ready, boolean moreReady, List<Preview> held, boolean moreHeld) {}
 
   /** A task with the first 400 bytes of its payload. */
-  record Preview(String id, String kind, int priority, Bytes payload) {}
+  record Preview(
+      String id, String kind, int priority, @Wire.Name("preview") @Wire.Note Bytes payload) {}
 
   /**
    * Renews the session under which a task is held, and returns the task.
@@ -151,7 +153,31 @@ public interface TaskClaims {
       long token,
       Optional<Instant> deadline,
       Optional<String> traceparent,
-      Optional<String> tracestate) {
+      Optional<String> tracestate,
+      @Wire.Flat TaskMetadata metadata) {
+
+    /** Creates a task whose only metadata is its trace. */
+    public Claimed(
+        String id,
+        String kind,
+        Bytes payload,
+        int attempt,
+        long token,
+        Optional<Instant> deadline,
+        Optional<String> traceparent,
+        Optional<String> tracestate) {
+      this(
+          id,
+          kind,
+          payload,
+          attempt,
+          token,
+          deadline,
+          traceparent,
+          tracestate,
+          TaskMetadata.NONE.withTrace(traceparent, tracestate));
+    }
+
     /** Creates a task without a {@code tracestate}. */
     public Claimed(
         String id,

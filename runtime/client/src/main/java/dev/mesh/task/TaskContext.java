@@ -27,6 +27,11 @@ public interface TaskContext extends DurableSteps {
 
   Optional<Instant> deadline();
 
+  /** Returns the fields that the mesh passes on from the submitter. */
+  default TaskMetadata metadata() {
+    return TaskMetadata.NONE;
+  }
+
   /** Reports progress. The mesh shows the latest note with the task, cut at 200 characters. */
   void progress(String note);
 

@@ -1,5 +1,6 @@
 package dev.mesh.task;
 
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
 
@@ -23,8 +24,8 @@ public record TaskCounts(List<Kind> kinds, Retention retention) {
    *     the mesh refuses tasks of this kind. With several ledgers, the fullest one counts
    */
   public record Kind(
-      String name,
-      States states,
+      @Wire.Name("kind") @Wire.Sparse String name,
+      @Wire.Flat States states,
       Totals totals,
       Duration oldestWait,
       long openBytes,

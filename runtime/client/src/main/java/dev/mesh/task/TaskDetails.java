@@ -1,6 +1,7 @@
 package dev.mesh.task;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -15,18 +16,32 @@ import java.util.Optional;
  *     cannot help; see {@link PermanentFailure}
  * @param awaitedBy the ids of the first 100 tasks that still wait for this one; empty in listings
  */
+@Wire.Sparse
 public record TaskDetails(
-    TaskView view,
-    Times times,
+    @Wire.Flat TaskView view,
+    @Wire.Flat Times times,
     Optional<String> group,
     List<String> after,
     Optional<Bytes> payload,
-    boolean isPermanentFailure,
-    List<String> awaitedBy) {
+    @Wire.Name("permanent") boolean isPermanentFailure,
+    List<String> awaitedBy,
+    @Wire.Flat TaskMetadata metadata) {
 
   public TaskDetails {
     after = List.copyOf(after);
     awaitedBy = List.copyOf(awaitedBy);
+  }
+
+  /** Creates the details of a task without metadata. */
+  public TaskDetails(
+      TaskView view,
+      Times times,
+      Optional<String> group,
+      List<String> after,
+      Optional<Bytes> payload,
+      boolean isPermanentFailure,
+      List<String> awaitedBy) {
+    this(view, times, group, after, payload, isPermanentFailure, awaitedBy, TaskMetadata.NONE);
   }
 
   /**

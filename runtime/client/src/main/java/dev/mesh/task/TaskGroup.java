@@ -1,12 +1,19 @@
 package dev.mesh.task;
 
+import dev.mesh.wire.Wire;
+
 /**
  * The number of tasks in a group, by their state. See {@link Task#group}.
  *
  * @param open the tasks that wait or run
  */
 public record TaskGroup(
-    String name, int open, int completed, int failed, int cancelled, int expired) {
+    @Wire.Name("group") String name,
+    int open,
+    int completed,
+    int failed,
+    int cancelled,
+    int expired) {
 
   /** Returns whether all tasks of the group have completed. */
   public boolean isCompleted() {

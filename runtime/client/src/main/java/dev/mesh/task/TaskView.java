@@ -3,6 +3,7 @@ package dev.mesh.task;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,19 +14,35 @@ import java.util.Optional;
  * @param why the reason why a queued task waits
  * @param history the events of the task so far, oldest first; empty in listings
  * @param stale true if this peer reaches no majority and answered from its own copy
+ * @param whyCode the reason for programs: {@code no-handler}, {@code no-capability} or {@code
+ *     no-slots}. Empty for any other reason, and from a peer of 0.3
  */
 public record TaskView(
     String id,
     String kind,
     TaskStatus status,
-    Attempt latest,
-    Output output,
+    @Wire.Flat Attempt latest,
+    @Wire.Flat Output output,
     Optional<String> why,
     List<Entry> history,
-    boolean stale) {
+    @Wire.Sparse boolean stale,
+    Optional<String> whyCode) {
 
   public TaskView {
     history = List.copyOf(history);
+  }
+
+  /** Creates a view without a {@code whyCode}. */
+  public TaskView(
+      String id,
+      String kind,
+      TaskStatus status,
+      Attempt latest,
+      Output output,
+      Optional<String> why,
+      List<Entry> history,
+      boolean stale) {
+    this(id, kind, status, latest, output, why, history, stale, Optional.empty());
   }
 
   /**
@@ -70,7 +87,11 @@ public record TaskView(
    *     page and the command line show {@code number - wakeUps} as the attempt
    */
   public record Attempt(
-      Optional<PeerId> peer, int number, long token, Optional<String> progress, int wakeUps) {
+      Optional<PeerId> peer,
+      @Wire.Name("attempt") int number,
+      long token,
+      Optional<String> progress,
+      @Wire.Sparse int wakeUps) {
     public static final Attempt NONE = new Attempt(Optional.empty(), 0, 0, Optional.empty());
 
     /** Creates the attempt of a task that was never woken. */
@@ -86,7 +107,8 @@ public record TaskView(
    * @param error the reason why the task, or its latest attempt, has failed
    * @param steps the finished steps of the handler, and the signals that it got; empty in listings
    */
-  public record Output(Optional<Bytes> result, Optional<String> error, List<Step> steps) {
+  public record Output(
+      Optional<Bytes> result, Optional<String> error, @Wire.Sparse List<Step> steps) {
     public static final Output NONE = new Output(Optional.empty(), Optional.empty(), List.of());
   }
 
@@ -96,7 +118,8 @@ public record TaskView(
    * @param peer empty for a signal
    * @param preview the beginning of the step's result
    */
-  public record Step(String name, Instant time, Optional<PeerId> peer, Bytes preview) {}
+  public record Step(
+      String name, Instant time, Optional<PeerId> peer, @Wire.Note @Wire.Sparse Bytes preview) {}
 
   /**
    * An event in the life of a task.
@@ -110,8 +133,8 @@ public record TaskView(
       TaskStatus status,
       Optional<PeerId> peer,
       int attempt,
-      String note,
-      int wakeUps) {
+      @Wire.Sparse String note,
+      @Wire.Sparse int wakeUps) {
     /** Creates an event of a task that was never woken. */
     public Entry(Instant time, TaskStatus status, Optional<PeerId> peer, int attempt, String note) {
       this(time, status, peer, attempt, note, 0);
@@ -126,7 +149,7 @@ public record TaskView(
 
   /** Returns the same view, marked as possibly out of date. */
   public TaskView asStale() {
-    return new TaskView(id, kind, status, latest, output, why, history, true);
+    return new TaskView(id, kind, status, latest, output, why, history, true, whyCode);
   }
 
   /** Returns the peer of the latest attempt. */

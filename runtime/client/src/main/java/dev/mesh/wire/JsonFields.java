@@ -65,7 +65,7 @@ public final class JsonFields {
   }
 
   /** Refuses half of a surrogate pair, which JSON can express and UTF-8 cannot. */
-  private static String wellFormed(String name, String text) {
+  public static String wellFormed(String name, String text) {
     if (!isWellFormed(text)) {
       throw new WireException(
           "'%s' has half of a surrogate pair, which is no text: \"%.100s\"; send whole characters, or bytes as base64"
@@ -104,24 +104,27 @@ public final class JsonFields {
   }
 
   static Optional<Instant> instant(JsonNode object, String name) {
-    return parsed(object, name, Instant::parse, "a time like 2030-01-31T12:00:00Z");
+    return text(object, name)
+        .map(it -> parsed(name, it, Instant::parse, "a time like 2030-01-31T12:00:00Z"));
   }
 
   static Optional<URI> url(JsonNode object, String name) {
-    return parsed(object, name, URI::create, "a URL like https://example.org/ended");
+    return text(object, name).map(it -> url(name, it));
+  }
+
+  public static URI url(String name, String text) {
+    return parsed(name, text, URI::create, "a URL like https://example.org/ended");
   }
 
   static Optional<PeerId> peer(JsonNode object, String name) {
-    return parsed(object, name, PeerId::new, "the id of a peer");
+    return text(object, name).map(it -> parsed(name, it, PeerId::new, "the id of a peer"));
   }
 
-  private static <T> Optional<T> parsed(
-      JsonNode object, String name, Function<String, T> parser, String wanted) {
-    Optional<String> text = text(object, name);
+  private static <T> T parsed(String name, String text, Function<String, T> parser, String wanted) {
     try {
-      return text.map(parser);
+      return parser.apply(text);
     } catch (DateTimeException | IllegalArgumentException e) {
-      throw notA(wanted, name, text.orElseThrow());
+      throw notA(wanted, name, text);
     }
   }
 
@@ -131,10 +134,11 @@ public final class JsonFields {
 
   /** Reads a time, or a duration from {@code now}. */
   public static Optional<Instant> time(JsonNode object, String name, Instant now) {
-    return text(object, name).map(text -> parseTime(name, text, now));
+    return text(object, name).map(text -> time(name, text, now));
   }
 
-  private static Instant parseTime(String name, String text, Instant now) {
+  /** Parses a time, or a duration from {@code now}. */
+  public static Instant time(String name, String text, Instant now) {
     try {
       return DurationText.parse(text).map(now::plus).orElseGet(() -> Instant.parse(text));
     } catch (DateTimeException | ArithmeticException e) {

@@ -17,7 +17,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -72,7 +71,7 @@ final class Values {
     } else if (value instanceof Boolean it) {
       return NODES.booleanNode(it);
     } else if (value instanceof Enum<?> it) {
-      return NODES.textNode(text(it));
+      return NODES.textNode(Wire.text(it));
     } else if (value instanceof JsonNode it) {
       return it;
     } else if (value instanceof Record it) {
@@ -87,10 +86,6 @@ final class Values {
       return object;
     }
     throw new IllegalArgumentException(value.getClass() + " has no form in JSON; see Wire");
-  }
-
-  private static String text(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   static boolean isUnset(Object value) {
@@ -117,7 +112,10 @@ final class Values {
     }
     Wire.Described described = raw.getAnnotation(Wire.Described.class);
     String wanted = described == null ? "an object" : "an object like " + described.like();
-    Optional<JsonNode> found = JsonFields.find(object, name, JsonNode::isObject, wanted);
+    boolean isExact = isStrict && described != null && described.as().isEmpty();
+    Optional<JsonNode> found =
+        JsonFields.find(
+            object, name, it -> it.isObject() && (!isExact || hasExactly(it, raw)), wanted);
     if (raw == ObjectNode.class) {
       return found;
     } else if (raw == Map.class) {
@@ -128,8 +126,14 @@ final class Values {
     return found.map(it -> isStrict ? Wire.parse(what, it, record) : Wire.read(it, record));
   }
 
-  private static Object constant(String name, String text, Class<?> type) {
-    List<String> all = Stream.of(type.getEnumConstants()).map(it -> text((Enum<?>) it)).toList();
+  private static boolean hasExactly(JsonNode object, Class<?> record) {
+    Set<String> names = RecordForm.of(record).names();
+    return object.size() == names.size() && names.stream().allMatch(object::hasNonNull);
+  }
+
+  static Object constant(String name, String text, Class<?> type) {
+    List<String> all =
+        Stream.of(type.getEnumConstants()).map(it -> Wire.text((Enum<?>) it)).toList();
     if (!all.contains(text)) {
       String choices = String.join(", ", all).replaceFirst(", (?!.*,)", " or ");
       throw new WireException("'%s' must be %s, not \"%.100s\"".formatted(name, choices, text));
@@ -141,7 +145,8 @@ final class Values {
     if (element == String.class && isStrict) {
       return JsonFields.texts(object, name);
     }
-    boolean hasObjects = !SCALARS.containsKey(element) && rawOf(element).isRecord();
+    boolean hasObjects =
+        element == ObjectNode.class || (!SCALARS.containsKey(element) && rawOf(element).isRecord());
     Stream<JsonNode> values =
         hasObjects
             ? JsonFields.objects(object, name).stream()

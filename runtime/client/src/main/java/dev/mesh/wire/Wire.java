@@ -9,6 +9,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -83,8 +84,11 @@ public final class Wire {
   @Retention(RetentionPolicy.RUNTIME)
   @Target(ElementType.TYPE)
   public @interface Described {
-    /** Returns what the object is called, such as "a limit". */
-    String as();
+    /**
+     * Returns what the object is called, such as "a limit". An object without such a name must have
+     * exactly the fields of its example.
+     */
+    String as() default "";
 
     /** Returns an example as JSON. */
     String like();
@@ -121,6 +125,16 @@ public final class Wire {
   public static <T extends Record> T parse(String what, JsonNode json, Class<T> type) {
     JsonFields.refuseUnknown(what, json, fields(type));
     return type.cast(RecordForm.of(type).read(json, true));
+  }
+
+  /** Returns a constant as it is written in JSON. */
+  public static String text(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** Parses a constant as it is written in JSON. {@code name} names its field in the error. */
+  public static <T extends Enum<T>> T constant(String name, String text, Class<T> type) {
+    return type.cast(Values.constant(name, text, type));
   }
 
   /** Returns the names of all fields that a record's object can have. */

@@ -132,7 +132,7 @@ final class TaskService {
             tasks.maxPayload(),
             tasks.executionLog().map(ExecutionLog::new),
             AttemptCounts.get(system),
-            StepCommands.of(tasks),
+            StepCommands.of(tasks, () -> ledgers.orElseThrow().level()),
             () -> (StepClaims) started.orElseThrow().claims());
     system.getWhenTerminated().thenAccept(done -> executions.close());
     this.actors =

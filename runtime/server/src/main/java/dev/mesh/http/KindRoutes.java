@@ -1,7 +1,5 @@
 package dev.mesh.http;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
@@ -12,6 +10,8 @@ import dev.mesh.http.route.Route;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
+import dev.mesh.task.json.Answers;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -58,12 +58,6 @@ final class KindRoutes {
   }
 
   private static CompletionStage<Response> answer(CompletionStage<List<String>> paused) {
-    return paused.thenApply(KindRoutes::json).thenApply(JsonResponses::ok);
-  }
-
-  private static ObjectNode json(List<String> paused) {
-    ObjectNode json = JsonNodeFactory.instance.objectNode();
-    paused.forEach(json.putArray("paused")::add);
-    return json;
+    return paused.thenApply(kinds -> JsonResponses.ok(Wire.write(new Answers.Paused(kinds))));
   }
 }

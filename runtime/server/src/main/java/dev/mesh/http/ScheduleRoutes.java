@@ -7,10 +7,10 @@ import dev.mesh.client.RemoteSchedules;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
-import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.task.json.NewTask;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.Schedule.Missed;
 import dev.mesh.task.schedule.Schedule.Overlap;
@@ -95,8 +95,7 @@ final class ScheduleRoutes {
 
   private static Schedule read(String name, RemoteSchedules.Request asked) {
     // A schedule keeps only the time until the deadline, which it measures by this machine's clock.
-    Schedule schedule =
-        Schedule.of(name, asked.when(), TaskJson.parse(asked.task(), Instant.now()));
+    Schedule schedule = Schedule.of(name, asked.when(), NewTask.parse(asked.task(), Instant.now()));
     return schedule
         .zone(asked.zone().map(ScheduleRoutes::zone).orElse(schedule.zone()))
         .missed(

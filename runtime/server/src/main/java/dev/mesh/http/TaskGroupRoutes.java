@@ -1,6 +1,5 @@
 package dev.mesh.http;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
@@ -12,6 +11,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.WorkLists;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -50,15 +50,7 @@ final class TaskGroupRoutes {
     return (call.flag("open").orElse(false)
             ? lists.openGroups(prefix, after, limit)
             : lists.groups(prefix, after, limit))
-        .thenApply(
-            page -> {
-              ObjectNode json = JsonResponses.object();
-              page.groups().stream()
-                  .map(TaskGroupRoutes::json)
-                  .forEach(json.putArray("groups")::add);
-              page.after().ifPresent(name -> json.put("after", name));
-              return JsonResponses.ok(json);
-            });
+        .thenApply(page -> JsonResponses.ok(Wire.write(page)));
   }
 
   private CompletionStage<Response> read(Call call) {
@@ -78,7 +70,7 @@ final class TaskGroupRoutes {
   private CompletionStage<ObjectNode> end(Tasks tasks, String name) {
     return tasks
         .group(name)
-        .thenApply(TaskGroupRoutes::json)
+        .thenApply(group -> Wire.write(group))
         .exceptionally(
             failure -> {
               if (Problem.of(failure).status() != 404) {
@@ -90,21 +82,10 @@ final class TaskGroupRoutes {
   }
 
   private static CompletionStage<Response> count(CompletionStage<TaskGroup> group) {
-    return group.thenApply(TaskGroupRoutes::json).thenApply(JsonResponses::ok);
+    return group.thenApply(it -> JsonResponses.ok(Wire.write(it)));
   }
 
   private Tasks tasks() {
     return mesh.tasks();
-  }
-
-  private static ObjectNode json(TaskGroup group) {
-    return JsonNodeFactory.instance
-        .objectNode()
-        .put("group", group.name())
-        .put("open", group.open())
-        .put("completed", group.completed())
-        .put("failed", group.failed())
-        .put("cancelled", group.cancelled())
-        .put("expired", group.expired());
   }
 }

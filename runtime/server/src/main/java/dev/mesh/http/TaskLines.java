@@ -7,7 +7,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.LineSplitter;
 import dev.mesh.http.body.Outlet;
 import dev.mesh.http.body.Response;
-import dev.mesh.http.json.ExtraFields;
+import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.wire.Exchange;
@@ -52,8 +52,7 @@ final class TaskLines implements Exchange.BodyReader {
   private static final long RETRY_MILLIS = 20;
 
   /** A valid line, and the answer that it will get. */
-  private record Line(
-      long number, int size, ExtraFields.Submission sent, CompletableFuture<byte[]> answer) {}
+  private record Line(long number, int size, Submission sent, CompletableFuture<byte[]> answer) {}
 
   private final Call call;
   private final Exchange exchange;
@@ -120,8 +119,8 @@ final class TaskLines implements Exchange.BodyReader {
     try {
       byte[] json = line.content().orElseThrow(this::tooLong).toArray();
       exchange.memory().checkFits(Json.treeBytes(json));
-      ExtraFields.Submission sent = Errors.contain(() -> ExtraFields.parse(json, clock.instant()));
-      unsubmitted.add(new Line(line.number(), json.length, sent, answer));
+      Submission sent = Errors.contain(() -> Submission.parse(json, clock.instant()));
+      unsubmitted.add(new Line(line.number(), json.length, TaskRoutes.traced(sent, call), answer));
       heldBytes += json.length;
     } catch (RuntimeException e) {
       settle(answer, refusal(line.number(), e));
@@ -224,7 +223,7 @@ final class TaskLines implements Exchange.BodyReader {
 
   private void submit(List<Line> batch) {
     isSubmitting = true;
-    List<Task> all = batch.stream().map(it -> TaskRoutes.traced(it.sent().task(), call)).toList();
+    List<Task> all = batch.stream().map(it -> it.sent().task()).toList();
     CompletableFuture.completedStage(all)
         .thenCompose(tasks::enqueueAll)
         .whenCompleteAsync(
@@ -245,19 +244,33 @@ final class TaskLines implements Exchange.BodyReader {
   }
 
   private void answer(Line line, Tasks.Outcome outcome) {
+    if (outcome.refusal().isEmpty()) {
+      accept(line, outcome.submitted().orElseThrow());
+      return;
+    }
+    line.sent()
+        .repeatRounded(tasks, outcome.refusal().get())
+        .whenComplete(
+            (submitted, failure) -> {
+              if (failure == null) {
+                accept(line, submitted);
+              } else {
+                refuse(line, failure);
+                stepSoon();
+              }
+            });
+  }
+
+  private void accept(Line line, Tasks.Submitted submitted) {
     Optional<String> warning = line.sent().warning();
     CompletableFuture<byte[]> answer = line.answer(); // the line's payload is not kept
-    if (outcome.refusal().isPresent()) {
-      refuse(line, outcome.refusal().get());
-    } else {
-      describe(outcome.submitted().orElseThrow().view())
-          .thenAccept(
-              json -> {
-                warning.ifPresent(text -> json.put("warning", text));
-                settle(answer, json);
-                stepSoon();
-              });
-    }
+    describe(submitted.view())
+        .thenAccept(
+            json -> {
+              warning.ifPresent(text -> json.put("warning", text));
+              settle(answer, json);
+              stepSoon();
+            });
   }
 
   /** Returns the answer for an accepted task. A wait that fails is no error: the mesh has it. */

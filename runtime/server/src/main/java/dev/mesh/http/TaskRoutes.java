@@ -8,7 +8,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
-import dev.mesh.http.json.ExtraFields;
+import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
@@ -20,6 +20,8 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.json.Answers;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -30,8 +32,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The routes below {@code /v1/tasks}: submit, read, list, cancel, retry and signal tasks. {@link
- * TaskJson} defines the JSON form of a task, {@link TaskListRoute} the lists, and {@link TaskLines}
- * handles the submission of many tasks in one request.
+ * Submission} reads a task, {@link TaskJson} writes it, {@link TaskListRoute} has the lists, and
+ * {@link TaskLines} handles the submission of many tasks in one request.
  */
 final class TaskRoutes {
   private static final int MAX_IDS = 100;
@@ -97,14 +99,14 @@ final class TaskRoutes {
   private CompletionStage<Response> submitOne(Call call, byte[] body, Optional<Duration> wait) {
     Tasks tasks = tasks();
     call.exchange().memory().checkFits(Json.treeBytes(body));
-    ExtraFields.Submission sent = ExtraFields.parse(body, mesh.now());
-    CompletionStage<Tasks.Submitted> submitted = tasks.enqueue(traced(sent.task(), call));
+    Submission sent = Submission.parse(body, mesh.now());
+    CompletionStage<Tasks.Submitted> submitted = traced(sent, call).enqueue(tasks);
     return wait.isEmpty()
         ? submitted.thenApply(it -> accepted(sent, it))
         : submitted.thenCompose(it -> await(call, tasks, sent, it.view(), wait.get()));
   }
 
-  private static Response accepted(ExtraFields.Submission sent, Tasks.Submitted submitted) {
+  private static Response accepted(Submission sent, Tasks.Submitted submitted) {
     return submitted.existing()
         ? JsonResponses.ok(sent.warnIn(TaskJson.write(submitted.view())))
         : JsonResponses.json(202, sent.warnIn(TaskJson.brief(submitted.view())));
@@ -115,7 +117,7 @@ final class TaskRoutes {
    * error, because the mesh has the task.
    */
   private static CompletionStage<Response> await(
-      Call call, Tasks tasks, ExtraFields.Submission sent, TaskView accepted, Duration wait) {
+      Call call, Tasks tasks, Submission sent, TaskView accepted, Duration wait) {
     call.exchange().answerOnStop(() -> awaited(sent, accepted));
     return tasks
         .await(accepted.id(), wait)
@@ -123,18 +125,16 @@ final class TaskRoutes {
         .thenApply(view -> awaited(sent, view));
   }
 
-  private static Response awaited(ExtraFields.Submission sent, TaskView view) {
+  private static Response awaited(Submission sent, TaskView view) {
     return JsonResponses.json(
         view.status().terminal() ? 200 : 202, sent.warnIn(TaskJson.write(view)));
   }
 
   /** Copies the request's trace headers to the task, unless the task names its own trace. */
-  static Task traced(Task task, Call call) {
-    Optional<String> parent = call.header("traceparent");
-    return parent.isEmpty()
-        ? task
-        : TaskJson.traced(
-            task, parent, Optional.of(String.join(",", call.exchange().headers("tracestate"))));
+  static Submission traced(Submission sent, Call call) {
+    return call.header("traceparent")
+        .map(it -> sent.traced(it, String.join(",", call.exchange().headers("tracestate"))))
+        .orElse(sent);
   }
 
   private CompletionStage<Response> readOne(Call call) {
@@ -155,13 +155,7 @@ final class TaskRoutes {
                     ? mesh.operate(it -> it.handlerOf(task.peer().orElseThrow(), id))
                     : CompletableFuture.completedStage(RunningHandler.NONE))
         .thenApply(
-            handler ->
-                JsonResponses.json(
-                    200,
-                    JsonResponses.object()
-                        .put("id", id)
-                        .put("output", handler.output())
-                        .putPOJO("stack", handler.stack())));
+            it -> JsonResponses.ok(Wire.write(new Answers.Handler(id, it.output(), it.stack()))));
   }
 
   /**

@@ -1,49 +1,47 @@
 package dev.mesh.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.ClaimJson;
-import dev.mesh.http.json.RunJson;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.json.Claiming;
+import dev.mesh.task.json.NewSteps;
+import dev.mesh.task.json.RunReport;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
-import dev.mesh.wire.JsonFields;
+import dev.mesh.task.replay.StepRequest;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The routes for external workers, written in any language. A worker claims (leases) tasks with
  * {@code POST /v1/work}, and reports on each task with {@code /v1/tasks/{id}/progress} and {@code
  * /result}. A claim may also carry the results of earlier tasks. A workflow also uses {@code
- * /steps}; {@link ClaimJson} and {@link RunJson} have the JSON forms.
+ * /steps}; {@link Claiming} and {@link RunReport} have the JSON forms.
  */
 final class WorkRoutes {
-  private static final Set<String> CLAIM_FIELDS =
-      Set.of(
-          "worker", "kinds", "capabilities", "task", "max", "wait", "lease", "session", "results");
-  private static final Set<String> LISTED_RESULT_FIELDS =
-      Stream.concat(Stream.of("id"), RunJson.FIELDS.stream())
-          .collect(Collectors.toUnmodifiableSet());
+
   private static final int MAX_RESULTS = 100;
 
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
@@ -63,7 +61,7 @@ final class WorkRoutes {
         Route.get("/v1/tasks/{id}/steps", this::readSteps)
             .taking("token", "from")
             .needing(Role.WORK),
-        Route.post("/v1/tasks/{id}/progress", call -> answer(renew(call, call.json()))),
+        Route.post("/v1/tasks/{id}/progress", this::renew),
         Route.post("/v1/tasks/{id}/result", this::result));
   }
 
@@ -72,9 +70,9 @@ final class WorkRoutes {
    * are still recorded, and nothing is claimed.
    */
   private CompletionStage<Response> work(Call call) {
-    JsonNode json = call.json();
-    Claim claim = claim(call.caller(), json);
-    List<Result> results = results(json);
+    Claiming.Request request = Wire.parse("a claim", call.json(), Claiming.Request.class);
+    Claim claim = claim(call.caller(), request);
+    List<Result> results = results(request.results());
     return Stages.each(results, result -> record(call.caller(), result))
         .thenApply(refusals -> refusals.stream().flatMap(Optional::stream).toList())
         .thenCompose(
@@ -95,20 +93,12 @@ final class WorkRoutes {
         .thenApply(tasks -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(tasks)));
   }
 
-  private List<Result> results(JsonNode claim) {
-    List<JsonNode> all = JsonFields.objects(claim, "results");
+  private List<Result> results(List<Claiming.Result> all) {
     if (all.size() > MAX_RESULTS) {
       throw Problem.invalid(
           "'results' has %d entries; send at most %d at a time".formatted(all.size(), MAX_RESULTS));
     }
-    all.forEach(json -> Json.refuseUnknownFields("a result", json, LISTED_RESULT_FIELDS));
-    return all.stream()
-        .map(
-            json ->
-                resultOf(
-                    JsonFields.text(json, "id").orElseThrow(() -> Problem.missing("id", "\"t1\"")),
-                    json))
-        .toList();
+    return all.stream().map(it -> resultOf(it.id(), it.report())).toList();
   }
 
   /** A result that the mesh has not recorded. */
@@ -137,50 +127,57 @@ final class WorkRoutes {
     return JsonResponses.problem(main, json);
   }
 
-  private Claim claim(Caller caller, JsonNode json) {
-    Json.refuseUnknownFields("a claim", json, CLAIM_FIELDS);
+  private Claim claim(Caller caller, Claiming.Request request) {
     return new Claim(
-        caller
-            .actingAs(JsonFields.text(json, "worker"))
-            .orElseThrow(() -> Problem.missing("worker", "\"a1\"")),
-        Set.copyOf(JsonFields.texts(json, "kinds")),
-        Set.copyOf(JsonFields.texts(json, "capabilities")),
-        JsonFields.text(json, "task"),
-        JsonFields.integer(json, "max").orElse(1),
-        Json.waitOf(JsonFields.text(json, "wait"), settings.maxWait()).orElse(Duration.ZERO),
-        JsonFields.duration(json, "lease").orElse(DEFAULT_LEASE),
-        JsonFields.text(json, "session"));
+        caller.actingAs(request.worker()).orElseThrow(() -> Problem.missing("worker", "\"a1\"")),
+        request.kinds(),
+        request.capabilities(),
+        request.task(),
+        request.max().orElse(1),
+        Collections.min(List.of(request.maxWait(), settings.maxWait())),
+        request.lease().orElse(DEFAULT_LEASE),
+        request.session());
   }
 
-  private CompletionStage<TaskView> renew(Call call, JsonNode json) {
-    Json.refuseUnknownFields("a progress report", json, Set.of("token", "progress"));
+  private CompletionStage<Response> renew(Call call) {
     String id = call.path("id");
-    long token = token(json);
-    Optional<String> progress = JsonFields.note(json, "progress");
+    Claiming.Progress it = Wire.parse("a progress report", call.json(), Claiming.Progress.class);
     return call.caller()
-        .checkHolds(tasks(), id, token)
-        .thenCompose(held -> claims().renew(id, token, progress));
+        .checkHolds(tasks(), id, it.token())
+        .thenCompose(held -> claims().renew(id, it.token(), it.progress()))
+        .thenApply(view -> JsonResponses.ok(TaskJson.write(view)));
   }
 
   /** The end of a run, or only its latest steps. */
-  private record Result(String id, long token, RunOutput output) {}
+  private record Result(String id, long token, RunOutput output) {
+    Result {
+      for (StepRequest request : output.requests()) {
+        if (request instanceof StepRequest.Plain plain
+            && plain.command() instanceof StepCommand.Store entry
+            && entry.name().equals(StepNames.STATE)
+            && TaskJson.parseState(entry.value()).isEmpty()) {
+          throw Problem.invalid(
+              "the value of 'state:' is not JSON: \"%.60s\"; put a text in quotes"
+                  .formatted(entry.value().asUtf8()));
+        }
+      }
+    }
+  }
 
-  private Result resultOf(String id, JsonNode json) {
-    RunOutput output = RunJson.readEnd(json, mesh.now());
-    return new Result(id, token(json), output);
+  private Result resultOf(String id, RunReport report) {
+    return new Result(id, report.token(), report.toOutput(mesh.now()));
   }
 
   private CompletionStage<Response> result(Call call) {
-    JsonNode json = call.json();
-    Json.refuseUnknownFields("a result", json, RunJson.FIELDS);
-    return report(call.caller(), resultOf(call.path("id"), json)).thenApply(WorkRoutes::reported);
+    Result result = resultOf(call.path("id"), Wire.parse("a result", call.json(), RunReport.class));
+    return report(call.caller(), result).thenApply(WorkRoutes::reported);
   }
 
   private CompletionStage<Response> storeSteps(Call call) {
-    JsonNode json = call.json();
-    Json.refuseUnknownFields("a report of steps", json, Set.of("token", "steps"));
-    Result steps = new Result(call.path("id"), token(json), RunJson.readSteps(json, mesh.now()));
-    return report(call.caller(), steps).thenApply(WorkRoutes::reported);
+    NewSteps steps = Wire.parse("a report of steps", call.json(), NewSteps.class);
+    RunOutput output = new RunOutput(Outcome.STEP, Bytes.EMPTY, steps.requests(mesh.now()));
+    return report(call.caller(), new Result(call.path("id"), steps.token(), output))
+        .thenApply(WorkRoutes::reported);
   }
 
   private static Response reported(Optional<TaskView> task) {
@@ -205,16 +202,7 @@ final class WorkRoutes {
     return call.caller()
         .checkHolds(tasks(), id, token)
         .thenCompose(held -> claims().read(id, token, from))
-        .thenApply(page -> JsonResponses.ok(ClaimJson.write(page)));
-  }
-
-  private static long token(JsonNode json) {
-    return JsonFields.number(json, "token")
-        .orElseThrow(() -> Problem.missing("token", "17, from the claimed task"));
-  }
-
-  private static CompletionStage<Response> answer(CompletionStage<TaskView> task) {
-    return task.thenApply(view -> JsonResponses.ok(TaskJson.write(view)));
+        .thenApply(page -> JsonResponses.ok(Wire.write(Claiming.History.of(page))));
   }
 
   private StepClaims claims() {

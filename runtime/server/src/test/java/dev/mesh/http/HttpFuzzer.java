@@ -7,10 +7,11 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.LineSplitter;
 import dev.mesh.http.json.DecisionForms;
-import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Target;
 import dev.mesh.mcp.MirroredHeaders;
 import dev.mesh.protocols.swarm.Reservations;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -20,7 +21,8 @@ import java.util.List;
  * server error.
  */
 public final class HttpFuzzer {
-  private static final List<String> TASK_FIELDS = TaskJson.FIELDS.stream().sorted().toList();
+  private static final List<String> TASK_FIELDS =
+      Wire.fields(NewTask.class).stream().sorted().toList();
   private static final List<String> OTHER_FIELDS =
       List.of("id", "type", "voters", "threshold", "deadline", "protocol", "key", "max", "per");
 
@@ -29,7 +31,7 @@ public final class HttpFuzzer {
   public static void fuzzerTestOneInput(FuzzedDataProvider data) {
     try {
       switch (data.consumeInt(0, 5)) {
-        case 0 -> TaskJson.parse(object(data, TASK_FIELDS).put("kind", "echo"), Instant.now());
+        case 0 -> NewTask.parse(object(data, TASK_FIELDS).put("kind", "echo"), Instant.now());
         case 1 -> DecisionForms.parse(object(data, OTHER_FIELDS).put("body", "b"), Instant.now());
         case 2 -> MirroredHeaders.of(Json.readTree(data.consumeRemainingAsBytes()));
         case 3 -> new LineSplitter(16).feed(data.consumeRemainingAsBytes());

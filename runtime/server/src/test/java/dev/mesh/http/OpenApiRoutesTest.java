@@ -3,8 +3,9 @@ package dev.mesh.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Route;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -66,7 +67,7 @@ class OpenApiRoutesTest extends RouteTest {
         .at("/components/schemas/NewTask/properties")
         .fieldNames()
         .forEachRemaining(fields::add);
-    assertEquals(new TreeSet<>(TaskJson.FIELDS), fields);
+    assertEquals(new TreeSet<>(Wire.fields(NewTask.class)), fields);
   }
 
   private static String path(Route route) {

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.json.Submission;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskPage;
@@ -108,7 +108,8 @@ class TaskRoutesTest extends RouteTest {
   @Test
   void readsADeadlineAsDurationFromNow() {
     byte[] task = "{\"kind\":\"echo\",\"deadline\":\"20s\"}".getBytes(StandardCharsets.UTF_8);
-    Instant deadline = TaskJson.parse(task, Instant.EPOCH).timing().deadline().orElseThrow();
+    Instant deadline =
+        Submission.parse(task, Instant.EPOCH).task().timing().deadline().orElseThrow();
     assertEquals(Instant.ofEpochSecond(20), deadline);
   }
 
@@ -118,11 +119,11 @@ class TaskRoutesTest extends RouteTest {
         "{\"kind\":\"echo\",\"after\":[\"a\",\"b\"]}".getBytes(StandardCharsets.UTF_8);
     assertEquals(
         Task.of("echo").after("a", "b").relations(),
-        TaskJson.parse(completed, Instant.now()).relations());
+        Submission.parse(completed, Instant.now()).task().relations());
     byte[] ended = "{\"kind\":\"echo\",\"afterAny\":[\"a\"]}".getBytes(StandardCharsets.UTF_8);
     assertEquals(
         Task.of("echo").afterAny("a").relations(),
-        TaskJson.parse(ended, Instant.now()).relations());
+        Submission.parse(ended, Instant.now()).task().relations());
   }
 
   @Test
@@ -131,7 +132,7 @@ class TaskRoutesTest extends RouteTest {
         "{\"kind\":\"echo\",\"limit\":{\"key\":\"a\",\"max\":10,\"per\":\"1s\"}}"
             .getBytes(StandardCharsets.UTF_8);
     Task expected = Task.of("echo").limit("a", 10, Duration.ofSeconds(1));
-    assertEquals(expected.relations(), TaskJson.parse(task, Instant.now()).relations());
+    assertEquals(expected.relations(), Submission.parse(task, Instant.now()).task().relations());
   }
 
   @Test

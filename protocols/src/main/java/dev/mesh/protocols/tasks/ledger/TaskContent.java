@@ -57,6 +57,7 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     if (spec.attempts().hasTimes()) {
       sum.update(spec.attempts().timesToBytes().buffer());
     }
+    sum.update(spec.metadata().buffer());
     return sum.getValue();
   }
 
@@ -97,6 +98,10 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   /** Returns the name of the task's group, if it has one. */
   public Optional<String> readGroup() {
     return TaskSpec.hasGroup(spec) ? readSpec().group() : Optional.empty();
+  }
+
+  public Bytes readMetadata() {
+    return TaskSpec.hasMetadata(spec) ? readSpec().metadata() : Bytes.EMPTY;
   }
 
   public TaskContent withoutPayload() {

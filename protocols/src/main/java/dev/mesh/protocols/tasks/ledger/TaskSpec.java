@@ -18,6 +18,8 @@ import java.util.Optional;
  * @param after the tasks that must end first
  * @param limit the limit that the task shares with other tasks
  * @param group the name of the task's group
+ * @param metadata the fields that the ledger only passes on, in the submitter's encoding; mostly
+ *     empty. Release 0.3 cannot read a spec that has any
  */
 public record TaskSpec(
     Bytes requirement,
@@ -27,7 +29,9 @@ public record TaskSpec(
     long deadline,
     Predecessors after,
     Optional<Limit> limit,
-    Optional<String> group) {
+    Optional<String> group,
+    Bytes metadata) {
+
   private static final int FIXED_BYTES = 3 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
 
   // Flags for the parts that most tasks do not have. They are the first byte of the binary form.
@@ -38,7 +42,9 @@ public record TaskSpec(
   private static final int TRACE = 8;
   private static final int TRACE_STATE = 16;
   private static final int TIMES = 32;
-  private static final int KNOWN_FLAGS = PREDECESSORS | LIMIT | GROUP | TRACE | TRACE_STATE | TIMES;
+  private static final int METADATA = 64;
+  private static final int KNOWN_FLAGS =
+      METADATA | PREDECESSORS | LIMIT | GROUP | TRACE | TRACE_STATE | TIMES;
 
   /** Creates the spec of a task without a time-out and with the mesh's back-off. */
   public TaskSpec(
@@ -50,7 +56,16 @@ public record TaskSpec(
       Predecessors after,
       Optional<Limit> limit,
       Optional<String> group) {
-    this(requirement, priority, Attempts.of(retries), notBefore, deadline, after, limit, group);
+    this(
+        requirement,
+        priority,
+        Attempts.of(retries),
+        notBefore,
+        deadline,
+        after,
+        limit,
+        group,
+        Bytes.EMPTY);
   }
 
   public int retries() {
@@ -60,7 +75,8 @@ public record TaskSpec(
   /** Returns the spec of a task that waits for any end of one other task. */
   public TaskSpec afterAny(String task) {
     Predecessors only = new Predecessors(List.of(task), true);
-    return new TaskSpec(requirement, priority, attempts, notBefore, deadline, only, limit, group);
+    return new TaskSpec(
+        requirement, priority, attempts, notBefore, deadline, only, limit, group, metadata);
   }
 
   /** Returns the spec of the task that cleans up after this one. It is due at once. */
@@ -73,7 +89,8 @@ public record TaskSpec(
         Long.MAX_VALUE,
         Predecessors.NONE,
         limit,
-        Optional.empty());
+        Optional.empty(),
+        metadata);
   }
 
   /**
@@ -88,6 +105,7 @@ public record TaskSpec(
             | (limit.isPresent() ? LIMIT : 0)
             | (group.isPresent() ? GROUP : 0)
             | (attempts.hasTimes() ? TIMES : 0)
+            | (metadata.isEmpty() ? 0 : METADATA)
             | (trace.isPresent() ? TRACE : 0)
             | (tracestate.isPresent() ? TRACE_STATE : 0));
     out.u8(priority).u8(retries()).i64(notBefore).i64(deadline).bytes(requirement);
@@ -98,6 +116,9 @@ public record TaskSpec(
     group.ifPresent(out::text);
     if (attempts.hasTimes()) {
       out.append(attempts.timesToBytes());
+    }
+    if (!metadata.isEmpty()) {
+      out.bytes(metadata);
     }
     trace.ifPresent(it -> out.text(it.traceparent()).i64(it.submittedAtMillis()));
     tracestate.ifPresent(out::text);
@@ -112,6 +133,10 @@ public record TaskSpec(
   /** Returns whether the task with this binary spec has a group, without reading the rest. */
   static boolean hasGroup(Bytes spec) {
     return (spec.at(0) & GROUP) != 0;
+  }
+
+  static boolean hasMetadata(Bytes spec) {
+    return (spec.at(0) & METADATA) != 0;
   }
 
   static Optional<Trace> readTrace(Bytes spec) {
@@ -163,6 +188,8 @@ public record TaskSpec(
     Optional<String> group = (flags & GROUP) == 0 ? Optional.empty() : Optional.of(in.text());
     Attempts attempts =
         (flags & TIMES) == 0 ? Attempts.of(retries) : Attempts.readTimes(retries, in);
-    return new TaskSpec(requirement, priority, attempts, notBefore, deadline, after, limit, group);
+    Bytes metadata = (flags & METADATA) == 0 ? Bytes.EMPTY : in.bytes();
+    return new TaskSpec(
+        requirement, priority, attempts, notBefore, deadline, after, limit, group, metadata);
   }
 }

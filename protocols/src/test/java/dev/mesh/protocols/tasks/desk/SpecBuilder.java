@@ -1,4 +1,5 @@
 package dev.mesh.protocols.tasks.desk;
+import dev.mesh.protocols.Bytes;
 
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.placement.Requirement;
@@ -96,6 +97,6 @@ final class SpecBuilder {
         deadline,
         after,
         limit,
-        group);
+        group, Bytes.EMPTY);
   }
 }

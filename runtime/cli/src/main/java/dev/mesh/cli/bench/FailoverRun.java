@@ -1,4 +1,5 @@
 package dev.mesh.cli.bench;
+import dev.mesh.task.TaskStatus;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -128,7 +129,7 @@ final class FailoverRun {
         ids,
         task -> {
           peers.put(task.path("id").asText(), task.path("peer").asText());
-          return TaskText.status(task).equals("running");
+          return task.path("status").asText().equals("running");
         });
     return ids.stream().filter(id -> peers.get(id).equals(victimId)).toList();
   }
@@ -143,7 +144,7 @@ final class FailoverRun {
         lost,
         task -> {
           boolean moved =
-              TaskText.status(task).equals("running")
+              task.path("status").asText().equals("running")
                   && !task.path("peer").asText().equals(victimId);
           if (moved) {
             JsonNode history = task.path("history");
@@ -160,7 +161,7 @@ final class FailoverRun {
   }
 
   private long acceptedTwice(List<String> ids) {
-    awaitEach(ids, TaskText::hasEnded);
+    awaitEach(ids, task -> TaskStatus.parse(task.path("status").asText()).terminal());
     return ids.stream()
         .map(id -> client.get("/v1/tasks/" + id).path("history"))
         .filter(history -> completions(history) > 1)
@@ -168,7 +169,7 @@ final class FailoverRun {
   }
 
   private static long completions(JsonNode history) {
-    return StreamSupport.stream(history.spliterator(), false).filter(TaskText::isCompleted).count();
+    return StreamSupport.stream(history.spliterator(), false).filter(it -> it.path("status").asText().equals("completed")).count();
   }
 
   /** The state that a task must reach. */

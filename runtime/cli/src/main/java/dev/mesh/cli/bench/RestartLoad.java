@@ -3,10 +3,10 @@ package dev.mesh.cli.bench;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.TaskCalls;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -99,7 +99,7 @@ final class RestartLoad implements AutoCloseable {
         String id = "restart-" + number;
         ObjectNode task = Console.MAPPER.createObjectNode().put("id", id).put("kind", "echo");
         current.post("/v1/tasks", task.put("payload", "hello"));
-        while (!TaskText.hasEnded(current.get("/v1/tasks/" + id + "?wait=PT20S", RETRY_TIMEOUT))) {
+        while (!new TaskCalls(current).await(id, RETRY_TIMEOUT).value().status().terminal()) {
           Pause.millis(PAUSE_MILLIS);
         }
       }

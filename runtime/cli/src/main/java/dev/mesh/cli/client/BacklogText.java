@@ -1,14 +1,16 @@
 package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.Reply;
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.json.Answers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** Turns the field {@code tasks} of a status into the lines that {@code mesh status} prints. */
 public final class BacklogText {
-  private static final List<String> STATES = List.of("queued", "running", "completed", "failed");
+
   private static final int PERCENT = 100;
 
   private BacklogText() {}
@@ -18,60 +20,58 @@ public final class BacklogText {
     if (!tasks.isObject()) {
       return List.of("tasks   not counted: a ledger has not answered");
     }
+    Answers.Counts counts = Reply.of(tasks, Answers.Counts.class).value();
+    TaskCounts.States all = counts.all().states();
+    TaskCounts.Retention retention = counts.shown().retention();
     List<String> lines = new ArrayList<>();
     lines.add(
-        STATES.stream()
-            .map(state -> tasks.path("all").path(state).asLong() + " " + state)
-            .collect(Collectors.joining(", ", "tasks   ", "")));
-    JsonNode retention = tasks.path("retention");
-    lines.add("ids     protect from a second run for " + period(retention.path("ids")));
-    for (String what : List.of("ended", "failed")) {
-      if (isShortened(retention.path(what))) {
-        lines.add(
-            "kept    %s tasks for %s: mesh.tasks.max-ended-bytes is used up"
-                .formatted(what, period(retention.path(what))));
-      }
-    }
+        "tasks   %s queued, %s running, %s completed, %s failed"
+            .formatted(all.queued(), all.running(), all.completed(), all.failed()));
+    lines.add("ids     protect from a second run for " + period(retention.ids()));
+    addIfShortened("ended", retention.ended(), lines);
+    addIfShortened("failed", retention.failed(), lines);
     return lines;
+  }
+
+  private static void addIfShortened(String what, TaskCounts.Period kept, List<String> lines) {
+    if (kept.isShortened()) {
+      lines.add(
+          "kept    %s tasks for %s: mesh.tasks.max-ended-bytes is used up"
+              .formatted(what, period(kept)));
+    }
   }
 
   /** Returns a table of the busiest kinds; no line at all if the mesh has no task. */
   public static List<String> kinds(JsonNode tasks) {
-    if (tasks.path("kinds").isEmpty()) {
+    Answers.Counts counts = Reply.of(tasks, Answers.Counts.class).value();
+    if (counts.shown().kinds().isEmpty()) {
       return List.of();
     }
     Table table =
         new Table("kind", "queued", "running", "completed", "failed", "oldest wait", "disk share");
-    for (JsonNode kind : tasks.path("kinds")) {
-      Duration wait = duration(kind, "oldestWait");
+    for (TaskCounts.Kind kind : counts.shown().kinds()) {
+      TaskCounts.States states = kind.states();
       table.row(
-          kind.path("kind").asText(),
-          kind.path("queued"),
-          kind.path("running"),
-          kind.path("completed"),
-          kind.path("failed"),
-          wait.isZero() ? "-" : text(wait),
-          (int) (PERCENT * kind.path("usedShare").asDouble()) + "%");
+          kind.name(),
+          states.queued(),
+          states.running(),
+          states.completed(),
+          states.failed(),
+          kind.oldestWait().isZero() ? "-" : text(kind.oldestWait()),
+          (int) (PERCENT * kind.usedShare()) + "%");
     }
     List<String> lines = new ArrayList<>(List.of(""));
     lines.addAll(table.lines());
-    if (tasks.path("moreKinds").asInt() > 0) {
-      lines.add("and %s more; GET /v1/counts has all kinds".formatted(tasks.path("moreKinds")));
-    }
+    counts
+        .moreKinds()
+        .filter(it -> it > 0)
+        .ifPresent(it -> lines.add("and %s more; GET /v1/counts has all kinds".formatted(it)));
     return lines;
   }
 
-  private static String period(JsonNode period) {
-    return text(duration(period, "actual"))
-        + (isShortened(period) ? " instead of " + text(duration(period, "configured")) : "");
-  }
-
-  private static boolean isShortened(JsonNode period) {
-    return duration(period, "actual").compareTo(duration(period, "configured")) < 0;
-  }
-
-  private static Duration duration(JsonNode object, String field) {
-    return Duration.parse(object.path(field).asText());
+  private static String period(TaskCounts.Period period) {
+    return text(period.actual())
+        + (period.isShortened() ? " instead of " + text(period.configured()) : "");
   }
 
   /** Writes a duration with its two largest units, like {@code 2h5m}. */

@@ -3,6 +3,7 @@ package dev.mesh.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.TaskCalls;
 import dev.mesh.client.Reply;
 import dev.mesh.client.operator.Done;
 import dev.mesh.client.operator.RemoteOperator;
@@ -108,6 +109,10 @@ public final class ClientOptions {
   /** Returns a client that fails at once if no peer can answer. */
   public MeshClient client() {
     return client(Duration.ZERO);
+  }
+
+  public TaskCalls tasks() {
+    return new TaskCalls(client());
   }
 
   /** Returns a client that retries for {@code retryTimeout} while no peer can answer. */

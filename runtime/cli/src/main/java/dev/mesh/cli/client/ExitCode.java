@@ -2,6 +2,7 @@ package dev.mesh.cli.client;
 
 import dev.mesh.client.ClientException;
 import dev.mesh.task.InvalidTaskException;
+import dev.mesh.wire.WireException;
 
 /** The exit codes of all commands. Scripts rely on these numbers. */
 public final class ExitCode {
@@ -28,7 +29,7 @@ public final class ExitCode {
         case TIMED_OUT -> TIMED_OUT;
         case NOT_FOUND, FAILED -> FAILED;
       };
-    } else if (failure instanceof InvalidTaskException) {
+    } else if (failure instanceof InvalidTaskException || failure instanceof WireException) {
       return WRONG_USAGE;
     }
     return failure instanceof CliException known ? known.exitCode() : FAILED;

@@ -1,53 +1,71 @@
 package dev.mesh.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.Reply;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
+import java.util.Base64;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Reads the JSON of a task, and prints it in human-readable form. */
+/** Prints a task for people. */
 public final class TaskText {
-  private static final Set<String> ENDED = Set.of("completed", "failed", "cancelled", "expired");
+
+  /** The fields that get a line each, in this order. */
+  private static final List<String> LINES =
+      Stream.concat(
+              Stream.of(
+                  "id",
+                  "kind",
+                  "status",
+                  "peer",
+                  "attempt",
+                  "token",
+                  "why",
+                  "progress",
+                  "error",
+                  "group",
+                  "submitted",
+                  "notBefore",
+                  "deadline",
+                  "started",
+                  "ended",
+                  "after",
+                  "awaitedBy"),
+              Wire.fields(TaskMetadata.class).stream().sorted())
+          .toList();
 
   private TaskText() {}
 
-  /** Returns whether the task is completed, failed, cancelled or expired. */
-  public static boolean hasEnded(JsonNode task) {
-    return ENDED.contains(status(task));
-  }
-
-  public static boolean isCompleted(JsonNode task) {
-    return status(task).equals("completed");
-  }
-
-  public static String status(JsonNode task) {
-    return task.path("status").asText();
-  }
-
   /** Returns the result as text, or as base64 if it is not UTF-8. */
-  public static String result(JsonNode task) {
-    return task.path("result").asText(task.path("resultBase64").asText());
+  public static String result(TaskView task) {
+    byte[] result = task.result().orElse(Bytes.EMPTY).toArray();
+    return JsonFields.utf8(result).orElseGet(() -> Base64.getEncoder().encodeToString(result));
   }
 
   /** Returns why a task has no result. */
-  public static String reason(JsonNode task) {
-    return task.path("error").asText(task.path("why").asText(status(task)));
+  public static String reason(TaskView task) {
+    return task.error().or(task::why).orElse(task.status().text());
   }
 
   /** Returns the status of a task with its reason, in one line. */
-  public static String explain(JsonNode task) {
-    String place = task.has("peer") ? " at " + task.path("peer").asText() : "";
-    String reason = task.path("why").asText(task.path("error").asText());
-    String caveat =
-        task.path("stale").asBoolean()
-            ? " (may be out of date: this peer reaches no majority)"
-            : "";
-    return status(task) + place + (reason.isEmpty() ? "" : ": " + reason) + caveat;
-  }
-
-  /** Returns the attempt of a task or of an event. The wake-up of a workflow begins no new one. */
-  public static String attempt(JsonNode task) {
-    return String.valueOf(task.path("attempt").asInt() - task.path("wakeUps").asInt());
+  public static String explain(ClientOptions mesh, TaskView task) {
+    return task.status().text()
+        + task.peer().map(it -> " at " + it).orElse("")
+        + task.why()
+            .map(mesh::withAddress)
+            .or(task::error)
+            .filter(it -> !it.isEmpty())
+            .map(": "::concat)
+            .orElse("")
+        + (task.stale() ? " (may be out of date: this peer reaches no majority)" : "");
   }
 
   public static String orDash(JsonNode value) {
@@ -55,78 +73,72 @@ public final class TaskText {
     return text.isEmpty() ? "-" : text;
   }
 
-  /** Prints everything that is known about a task. */
-  public static void print(Console console, JsonNode task) {
-    List<String> fields =
-        List.of(
-            "id",
-            "kind",
-            "status",
-            "peer",
-            "attempt",
-            "token",
-            "why",
-            "progress",
-            "error",
-            "group",
-            "submitted",
-            "notBefore",
-            "deadline",
-            "started",
-            "ended");
-    for (String field : fields) {
-      if (task.has(field)) {
-        String value = field.equals("attempt") ? attempt(task) : task.path(field).asText();
-        console.print(String.format("%-9s %s", field, value));
-      }
+  public static String orDash(Optional<?> value) {
+    return value.map(Object::toString).orElse("-");
+  }
+
+  /** Prints everything that is known about a task, as text or as JSON. */
+  public static void print(ClientOptions mesh, Reply<TaskView> answer) {
+    Console console = mesh.console();
+    if (mesh.json()) {
+      console.print(answer.json());
+      return;
     }
-    printInput(console, task);
-    if (task.has("state")) {
-      console.printData("state     " + task.path("state"));
+    TaskView task = answer.value();
+    ObjectNode fields = answer.json().deepCopy();
+    fields.put("attempt", task.attempt() - task.latest().wakeUps());
+    task.why().ifPresent(why -> fields.put("why", mesh.withAddress(why)));
+    LINES.stream().filter(fields::has).forEach(it -> console.print(line(it, fields.get(it))));
+    printPayload(console, fields);
+    if (fields.has("state")) {
+      console.printData("state     " + fields.get("state"));
     }
-    if (!task.path("steps").isEmpty()) {
-      List<String> steps = new ArrayList<>();
-      task.path("steps").forEach(step -> steps.add(step.path("name").asText()));
+    if (!task.output().steps().isEmpty()) {
+      List<String> steps = task.output().steps().stream().map(TaskView.Step::name).toList();
       console.print("steps     " + String.join(", ", steps));
     }
-    if (!task.path("history").isEmpty()) {
-      Table history = new Table("time", "status", "peer", "attempt", "note");
-      for (JsonNode step : task.path("history")) {
-        history.row(
-            step.path("time").asText(),
-            status(step),
-            orDash(step.path("peer")),
-            attempt(step),
-            step.path("note").asText());
-      }
+    printHistory(console, task.history());
+    String output = fields.path("output").asText();
+    if (task.status() == TaskStatus.COMPLETED || !output.isEmpty()) {
       console.print("");
-      history.lines().forEach(console::print);
+      console.printData(
+          task.status() == TaskStatus.COMPLETED ? result(task) : output.stripTrailing());
     }
-    if (isCompleted(task)) {
-      console.print("");
-      console.printData(result(task));
-    } else if (!task.path("output").asText().isEmpty()) {
-      console.print("");
-      console.printData(task.path("output").asText().stripTrailing());
-    }
-    if (task.path("stale").asBoolean()) {
+    if (task.stale()) {
       console.report("mesh: this peer reaches no majority, so this may be out of date");
     }
   }
 
-  private static void printInput(Console console, JsonNode task) {
-    for (String field : List.of("after", "awaitedBy")) {
-      if (task.has(field)) {
-        List<String> ids = task.path(field).valueStream().map(JsonNode::asText).toList();
-        console.print(String.format("%-9s %s", field, String.join(", ", ids)));
-      }
-    }
+  private static String line(String field, JsonNode value) {
+    Stream<JsonNode> parts = value.isArray() ? value.valueStream() : Stream.of(value);
+    return "%-9s %s"
+        .formatted(field, parts.map(JsonNode::asText).collect(Collectors.joining(", ")));
+  }
+
+  private static void printPayload(Console console, JsonNode task) {
     if (task.path("payloadDropped").asBoolean()) {
       console.print("payload   (no longer kept)");
     } else if (task.has("payloadBase64")) {
       console.print("payload   (base64) " + task.path("payloadBase64").asText());
     } else if (!task.path("payload").asText().isEmpty()) {
       console.printData("payload   " + task.path("payload").asText());
+    }
+  }
+
+  /** The wake-up of a workflow begins no new attempt. */
+  private static void printHistory(Console console, List<TaskView.Entry> history) {
+    if (!history.isEmpty()) {
+      Table table = new Table("time", "status", "peer", "attempt", "note");
+      for (TaskView.Entry it : history) {
+        table.row(
+            it.time(),
+            it.status().text(),
+            orDash(it.peer()),
+            it.attempt() - it.wakeUps(),
+            it.note());
+      }
+      console.print("");
+      table.lines().forEach(console::print);
     }
   }
 }

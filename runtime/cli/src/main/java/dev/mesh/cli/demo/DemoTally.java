@@ -3,6 +3,9 @@ package dev.mesh.cli.demo;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.cli.job.Job;
+import dev.mesh.client.Reply;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,8 +41,8 @@ final class DemoTally implements Job.Listener {
   }
 
   @Override
-  public void refused(String id, JsonNode error) {
-    fail(id, error.path("message").asText());
+  public void refused(String id, String reason, JsonNode answer) {
+    fail(id, reason);
   }
 
   @Override
@@ -48,13 +51,14 @@ final class DemoTally implements Job.Listener {
   }
 
   @Override
-  public void ended(JsonNode task) {
-    String id = task.path("id").asText();
-    if (!TaskText.isCompleted(task)) {
+  public void ended(Reply<TaskView> answer) {
+    TaskView task = answer.value();
+    String id = task.id();
+    if (task.status() != TaskStatus.COMPLETED) {
       fail(id, TaskText.reason(task));
     } else {
       results.put(id, TaskText.result(task));
-      shares.merge(task.path("peer").asText(), 1, Integer::sum);
+      shares.merge(TaskText.orDash(task.peer()), 1, Integer::sum);
     }
     if (countEnded(id)) {
       atHalf.run();

@@ -5,6 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskView;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -31,19 +34,19 @@ public final class Job {
     void accepted(String id);
 
     /** Called when the mesh has refused the task, or has not confirmed it in time. */
-    void refused(String id, JsonNode error);
+    void refused(String id, String reason, JsonNode answer);
 
     /** Called again and again for a task that has not ended yet. */
-    default void open(JsonNode task) {}
+    default void open(TaskView task) {}
 
     /**
      * Called as soon as a task has ended, whatever the {@link Order}, and before another task takes
      * its place. May block.
      */
-    default void arrived(JsonNode task) {}
+    default void arrived(TaskView task) {}
 
     /** Called when an accepted task has ended, in the job's {@link Order}. */
-    void ended(JsonNode task);
+    void ended(Reply<TaskView> task);
 
     /** Called when the mesh no longer knows a task that it has accepted. */
     void lost(String id, String reason);
@@ -88,8 +91,9 @@ public final class Job {
     int limit = Math.min(options.limit().orElse(MAX_OPEN), MAX_OPEN);
     this.isLimited = limit < MAX_OPEN;
     this.open = new OpenTasks(listener, options.order(), limit);
-    this.poller = new Poller(client, open, limit);
-    this.submitter = new Submitter(client, retryTimeout, open, poller, options.onConflict());
+    TaskCalls tasks = new TaskCalls(client);
+    this.poller = new Poller(tasks, open, limit);
+    this.submitter = new Submitter(tasks, retryTimeout, open, poller, options.onConflict());
   }
 
   /** Creates a job that reports each outcome as soon as it arrives. */

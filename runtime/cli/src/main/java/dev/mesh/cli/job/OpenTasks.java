@@ -1,6 +1,8 @@
 package dev.mesh.cli.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.Reply;
+import dev.mesh.task.TaskView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -70,17 +72,17 @@ final class OpenTasks {
     listener.accepted(id);
   }
 
-  void isStillOpen(JsonNode task) {
+  void isStillOpen(TaskView task) {
     listener.open(task);
   }
 
-  void ended(JsonNode task) {
-    listener.arrived(task);
-    end(task.path("id").asText(), () -> listener.ended(task));
+  void ended(Reply<TaskView> task) {
+    listener.arrived(task.value());
+    end(task.value().id(), () -> listener.ended(task));
   }
 
-  void refused(String id, JsonNode error) {
-    end(id, () -> listener.refused(id, error));
+  void refused(String id, String reason, JsonNode answer) {
+    end(id, () -> listener.refused(id, reason, answer));
   }
 
   void lost(String id, String reason) {

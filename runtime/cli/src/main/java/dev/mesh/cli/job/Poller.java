@@ -1,17 +1,17 @@
 package dev.mesh.cli.job;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.TaskText;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 
 /**
  * Asks for accepted tasks until they end, on threads of its own. A request is answered when all its
@@ -28,7 +28,7 @@ final class Poller {
 
   private static final int MAX_TASKS = 50;
 
-  private final MeshClient client;
+  private final TaskCalls calls;
   private final OpenTasks open;
   private final int threadCount;
   private final int tasksPerRequest;
@@ -39,8 +39,8 @@ final class Poller {
   /**
    * @param limit the most tasks that are polled at once
    */
-  Poller(MeshClient client, OpenTasks open, int limit) {
-    this.client = client;
+  Poller(TaskCalls calls, OpenTasks open, int limit) {
+    this.calls = calls;
     this.open = open;
     this.threadCount = limit <= MAX_SINGLE ? limit : THREADS;
     this.tasksPerRequest = Math.min(MAX_TASKS, (limit + threadCount - 1) / threadCount);
@@ -94,27 +94,28 @@ final class Poller {
   }
 
   private void poll(List<PollQueue.Entry> tasks) {
-    String ids = tasks.stream().map(it -> Urls.encode(it.id())).collect(Collectors.joining(","));
-    JsonNode answers = client.get("/v1/tasks?ids=" + ids + "&wait=" + WAIT, WAIT);
+    List<TaskCalls.Item> answers =
+        calls.getAll(tasks.stream().map(PollQueue.Entry::id).toList(), WAIT);
     requeue(tasks, answers);
-    for (JsonNode task : answers) {
-      if (!task.has("status")) {
-        open.lost(task.path("id").asText(), task.path("message").asText());
-      } else if (TaskText.hasEnded(task)) {
-        open.ended(task);
+    for (int i = 0; i < answers.size(); i++) {
+      Optional<Reply<TaskView>> task = answers.get(i).task();
+      if (task.isEmpty()) {
+        open.lost(tasks.get(i).id(), answers.get(i).refusal().orElseThrow().message());
+      } else if (task.get().value().status().terminal()) {
+        open.ended(task.get());
       } else {
-        open.isStillOpen(task);
+        open.isStillOpen(task.get().value());
       }
     }
   }
 
-  private synchronized void requeue(List<PollQueue.Entry> tasks, JsonNode answers) {
-    for (int i = 0; i < tasks.size(); i++) {
-      JsonNode task = answers.path(i);
-      if (!TaskText.status(task).equals("queued")) {
+  private synchronized void requeue(List<PollQueue.Entry> tasks, List<TaskCalls.Item> answers) {
+    for (int i = 0; i < answers.size(); i++) {
+      Optional<TaskStatus> status = answers.get(i).task().map(it -> it.value().status());
+      if (!status.equals(Optional.of(TaskStatus.QUEUED))) {
         queue.hasStarted(tasks.get(i));
       }
-      if (task.has("status") && !TaskText.hasEnded(task)) {
+      if (status.filter(it -> !it.terminal()).isPresent()) {
         queue.putBack(tasks.get(i));
       }
     }

@@ -1,14 +1,14 @@
 package dev.mesh.cli.job;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ final class Submitter {
   private static final Set<String> RETRIED_ERRORS =
       Set.of("too-much", "read-only", "unavailable", "starting", "internal");
 
-  private final MeshClient client;
+  private final TaskCalls calls;
   private final Duration retryTimeout;
   private final OpenTasks open;
   private final Poller poller;
@@ -42,12 +42,12 @@ final class Submitter {
   private final ReentrantLock submitting = new ReentrantLock();
 
   Submitter(
-      MeshClient client,
+      TaskCalls calls,
       Duration retryTimeout,
       OpenTasks open,
       Poller poller,
       Predicate<ObjectNode> onConflict) {
-    this.client = client;
+    this.calls = calls;
     this.retryTimeout = retryTimeout;
     this.open = open;
     this.poller = poller;
@@ -58,13 +58,14 @@ final class Submitter {
    * @param waits whether the peer holds back its answer a little, for the results of quick tasks
    */
   void submit(List<ObjectNode> batch, boolean waits) {
-    batch.forEach(task -> open.begin(id(task)));
-    String path = waits ? "/v1/tasks?wait=" + Poller.WAIT : "/v1/tasks";
+    batch.forEach(task -> open.begin(NewTask.idOf(task)));
+
     long start = System.nanoTime();
     List<ObjectNode> left = batch;
     while (!left.isEmpty()) {
       List<ObjectNode> tasks = left;
-      List<JsonNode> answers = send(() -> client.postLines(path, tasks));
+      List<TaskCalls.Item> answers =
+          send(() -> calls.submitAll(tasks, waits ? Poller.WAIT : Duration.ZERO));
       boolean mayRetry = System.nanoTime() - start < retryTimeout.toNanos();
       left = new ArrayList<>();
       List<String> toPoll = new ArrayList<>();
@@ -73,8 +74,8 @@ final class Submitter {
         if ((mayRetry && RETRIED_ERRORS.contains(refusal))
             || (refusal.equals("conflict") && onConflict.test(tasks.get(i)))) {
           left.add(tasks.get(i));
-        } else if (!reportIfFinal(id(tasks.get(i)), answers.get(i))) {
-          toPoll.add(id(tasks.get(i)));
+        } else if (!reportIfFinal(NewTask.idOf(tasks.get(i)), answers.get(i))) {
+          toPoll.add(NewTask.idOf(tasks.get(i)));
         }
       }
       poller.add(toPoll);
@@ -84,24 +85,25 @@ final class Submitter {
     }
   }
 
-  /** Returns the code of a refusal, or an empty text. A failed task has an {@code error} too. */
-  private static String refusal(JsonNode answer) {
-    return answer.has("status") ? "" : answer.path("error").asText();
+  /** Returns the code of a refusal, or an empty text. */
+  private static String refusal(TaskCalls.Item answer) {
+    return answer.refusal().map(Refusal::error).orElse("");
   }
 
   /**
    * Returns false if the task must be polled. Without a wait, a peer sends only the id and the
    * status.
    */
-  private boolean reportIfFinal(String id, JsonNode answer) {
-    if (!answer.has("status")) {
-      open.refused(id, answer);
+  private boolean reportIfFinal(String id, TaskCalls.Item answer) {
+    if (answer.refusal().isPresent()) {
+      open.refused(id, answer.refusal().get().message(), answer.json());
       return true;
     }
     open.accepted(id);
-    boolean isFinal = TaskText.hasEnded(answer) && answer.has("kind");
+    Reply<TaskView> task = answer.task().orElseThrow();
+    boolean isFinal = task.value().status().terminal() && !task.value().kind().isEmpty();
     if (isFinal) {
-      open.ended(answer);
+      open.ended(task);
     }
     return isFinal;
   }
@@ -109,7 +111,7 @@ final class Submitter {
   void retry(String id) {
     open.begin(id);
     try {
-      send(() -> client.post(path(id) + "/retry", Console.MAPPER.createObjectNode()));
+      send(() -> calls.retry(id));
       open.accepted(id);
       poller.add(List.of(id));
     } catch (ClientException e) {
@@ -169,18 +171,10 @@ final class Submitter {
 
   private boolean cancel(String id) {
     try {
-      client.delete(path(id));
+      calls.cancel(id);
       return true;
     } catch (ClientException e) {
       return false; // the mesh has not accepted the task, or no peer answers
     }
-  }
-
-  private static String id(JsonNode task) {
-    return task.path("id").asText();
-  }
-
-  private static String path(String id) {
-    return "/v1/tasks/" + Urls.encode(id);
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.cli.job;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
+import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.task.TaskView;
+import dev.mesh.wire.Wire;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -19,16 +21,17 @@ public final class UnhandledKinds {
     this.console = console;
   }
 
-  /** Looks at the reason why a task waits; the texts are those of {@code Candidate.whyNone}. */
-  public synchronized void check(JsonNode task) {
-    String why = task.path("why").asText();
-    String kind = task.path("kind").asText();
-    boolean lacksHandler = why.contains("has a handler for kind");
-    if ((lacksHandler || why.startsWith("no peer with a handler"))
+  /** Looks at the reason why a task waits. */
+  public synchronized void check(TaskView task) {
+    String why = task.why().orElse("");
+    String code = task.whyCode().orElseGet(() -> Wire.text(WaitCode.ofReleasedText(why)));
+    boolean lacksHandler = code.equals(Wire.text(WaitCode.NO_HANDLER));
+    if ((lacksHandler || code.equals(Wire.text(WaitCode.NO_CAPABILITY)))
         && told.size() < MAX_KINDS
-        && told.add(kind)) {
-      String remedy = lacksHandler && kind.equals("exec") ? "; start a peer with --allow-exec" : "";
-      console.report("mesh: task %s waits: %s%s".formatted(task.path("id").asText(), why, remedy));
+        && told.add(task.kind())) {
+      String remedy =
+          lacksHandler && task.kind().equals("exec") ? "; start a peer with --allow-exec" : "";
+      console.report("mesh: task %s waits: %s%s".formatted(task.id(), why, remedy));
     }
   }
 }

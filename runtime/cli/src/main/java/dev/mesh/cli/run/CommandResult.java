@@ -6,6 +6,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.builtin.CommandFailure;
 import dev.mesh.task.builtin.StoredOutput;
 import java.util.Base64;
@@ -18,21 +20,21 @@ import java.util.Optional;
  */
 record CommandResult(JsonNode json) {
   /** Returns empty for other kinds, and for a failure that has only a text. */
-  static Optional<CommandResult> of(JsonNode task) {
-    return isCommand(task) && TaskText.isCompleted(task)
+  static Optional<CommandResult> of(TaskView task) {
+    return isCommand(task) && task.status() == TaskStatus.COMPLETED
         ? parse(TaskText.result(task))
         : failure(task).output().map(CommandResult::new);
   }
 
   /** Returns how the command of a task has failed; all fields are empty for other tasks. */
-  static CommandFailure failure(JsonNode task) {
+  static CommandFailure failure(TaskView task) {
     // A task that is cancelled between two attempts may still have the error of the first.
-    boolean hasFailed = isCommand(task) && TaskText.status(task).equals("failed");
-    return CommandFailure.parse(hasFailed ? task.path("error").asText() : "");
+    boolean hasFailed = isCommand(task) && task.status() == TaskStatus.FAILED;
+    return CommandFailure.parse(hasFailed ? task.error().orElse("") : "");
   }
 
-  private static boolean isCommand(JsonNode task) {
-    return task.path("kind").asText().equals("exec");
+  private static boolean isCommand(TaskView task) {
+    return task.kind().equals("exec");
   }
 
   private static Optional<CommandResult> parse(String text) {
@@ -46,7 +48,7 @@ record CommandResult(JsonNode json) {
   }
 
   /** Returns how many bytes of standard output a task has delivered. */
-  static long stdoutBytes(JsonNode task) {
+  static long stdoutBytes(TaskView task) {
     return of(task)
         .map(
             it ->

@@ -1,12 +1,13 @@
 package dev.mesh.cli.run;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.JsonFields;
 import java.util.Optional;
 
 /**
@@ -30,20 +31,20 @@ final class EarlierRuns {
 
   /** Gives a task the group of the stored task with its id. Returns whether that changes it. */
   boolean rejoin(ObjectNode task) {
-    if (!task.path("group").asText().equals(runGroup)) {
+    if (!JsonFields.text(task, "group").equals(Optional.of(runGroup))) {
       return false;
     }
-    String id = task.path("id").asText();
-    JsonNode stored;
+    String id = NewTask.idOf(task);
+    Optional<String> group;
     try {
-      stored = client.get("/v1/tasks/" + Urls.encode(id));
+      group = new RemoteMesh(client).describe(id).group();
     } catch (ClientException e) {
       if (ExitCode.of(e) != ExitCode.FAILED) {
         throw e;
       }
       return false; // the task has just been deleted
     }
-    Optional<String> group = Optional.ofNullable(stored.path("group").textValue());
+
     if (group.filter(runGroup::equals).isPresent()) {
       return false;
     }

@@ -1,33 +1,33 @@
 package dev.mesh.cli.run;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.cli.task.FailedTasks;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskStatus;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** The failed tasks that {@code --failed} and {@code --failed-ids} select. */
 final class FailedSelection {
-  private final MeshClient client;
+  private final RemoteMesh mesh;
   private final List<String> groups;
 
   /** The named tasks that have failed, without those in the groups. */
-  private final List<JsonNode> named;
+  private final List<TaskDetails> named;
 
   FailedSelection(MeshClient client, List<String> groups, List<String> ids) {
-    this.client = client;
+    this.mesh = new RemoteMesh(client);
     this.groups = groups.stream().distinct().toList();
     this.named =
         ids.stream()
             .distinct()
-            .map(id -> client.get("/v1/tasks/" + Urls.encode(id)))
-            .filter(task -> TaskText.status(task).equals("failed"))
-            .filter(task -> !groups.contains(task.path("group").asText()))
+            .map(mesh::describe)
+            .filter(task -> task.view().status() == TaskStatus.FAILED)
+            .filter(task -> !groups.contains(task.group().orElse("")))
             .toList();
   }
 
@@ -50,7 +50,7 @@ final class FailedSelection {
 
   private int count(String group) {
     try {
-      return client.get("/v1/groups/" + Urls.encode(group)).path("failed").asInt();
+      return mesh.group(group).failed();
     } catch (ClientException e) {
       if (e.reason() != ClientException.Reason.NOT_FOUND) {
         throw e;
@@ -61,9 +61,9 @@ final class FailedSelection {
 
   /** Lists the ids while they are consumed, predecessors first. */
   Stream<String> ids() {
-    Stream<JsonNode> tasks = named.stream();
+    Stream<TaskDetails> tasks = named.stream();
     for (String group : groups) {
-      tasks = Stream.concat(tasks, FailedTasks.list(client, group));
+      tasks = Stream.concat(tasks, FailedTasks.list(mesh, group));
     }
     return FailedTasks.ordered(tasks);
   }

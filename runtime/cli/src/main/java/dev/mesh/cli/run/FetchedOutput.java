@@ -1,11 +1,9 @@
 package dev.mesh.cli.run;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.Console;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMemory;
+import dev.mesh.client.RemoteMesh;
 import dev.mesh.memory.Transaction;
 import dev.mesh.persistence.Failures;
 import dev.mesh.task.builtin.Spool;
@@ -27,38 +25,40 @@ record FetchedOutput(StoredOutput stored, Spool bytes, Optional<String> loss)
 
   /** Reads the chunks of a task, and then deletes them. */
   static FetchedOutput fetch(MeshClient client, String id, StoredOutput stored) {
-    String path = "/v1/memory/" + Urls.encode(StoredOutput.namespace(id));
+    RemoteMemory memory = new RemoteMesh(client).memory(StoredOutput.namespace(id));
     Spool bytes = new Spool(HEAP_BYTES);
     Optional<String> loss = Optional.empty();
     try {
       for (int i = 0; i < stored.chunks(); i++) {
-        byte[] chunk = client.read(path + "/" + stored.key(i)).body();
+        Optional<RemoteMemory.Entry> entry = memory.get(stored.key(i));
+        if (entry.isEmpty()) {
+          return new FetchedOutput(
+              stored,
+              bytes,
+              Optional.of(
+                  "the mesh no longer has its output, which was printed before or has expired; run the command as a new task"));
+        }
+        byte[] chunk = entry.get().value().toArray();
         bytes.append(chunk, 0, chunk.length);
       }
-      delete(client, path, stored);
+      delete(memory, stored);
     } catch (IOException e) {
       loss = Optional.of("its output does not fit into a temporary file: " + Failures.describe(e));
     } catch (ClientException e) {
-      if (e.reason() != ClientException.Reason.NOT_FOUND) {
-        bytes.close();
-        throw e;
-      }
-      loss =
-          Optional.of(
-              "the mesh no longer has its output, which was printed before or has expired; run the command as a new task");
+      bytes.close();
+      throw e;
     }
     return new FetchedOutput(stored, bytes, loss);
   }
 
-  private static void delete(MeshClient client, String path, StoredOutput stored) {
+  private static void delete(RemoteMemory memory, StoredOutput stored) {
     try {
       for (int first = 0; first < stored.chunks(); first += Transaction.MAX_SIZE) {
-        ObjectNode transaction = Console.MAPPER.createObjectNode();
-        ArrayNode writes = transaction.putArray("write");
+        RemoteMemory.Transaction deletes = RemoteMemory.Transaction.empty();
         for (int i = first; i < Math.min(stored.chunks(), first + Transaction.MAX_SIZE); i++) {
-          writes.addObject().put("key", stored.key(i)).put("delete", true);
+          deletes = deletes.delete(stored.key(i));
         }
-        client.post(path, transaction);
+        memory.commit(deletes);
       }
     } catch (ClientException e) {
       // the chunks expire

@@ -9,6 +9,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.persistence.Failures;
+import dev.mesh.task.json.NewTask;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ final class FileSender {
    * @param whileWaiting called now and then during the wait; may throw to end the wait
    */
   void send(ObjectNode task, Path file, Runnable whileWaiting) {
-    String id = task.path("id").asText();
+    String id = NewTask.idOf(task);
     int chunks = chunks(file);
     try {
       while (!room.tryAcquire(chunks, POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -81,7 +82,7 @@ final class FileSender {
     } catch (IOException e) {
       throw cannotRead(file, e);
     }
-    ((ObjectNode) task.path("payload"))
+    task.withObjectProperty("payload")
         .putObject("file")
         .put("namespace", namespace(id))
         .put("chunks", chunks)

@@ -2,12 +2,13 @@ package dev.mesh.cli.run;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.persistence.Failures;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -146,12 +147,12 @@ final class JobLog implements AutoCloseable {
    * @param task the ended task with its history, which has the times
    * @param exitCode 0 if the task has succeeded
    */
-  synchronized void write(long number, String command, JsonNode task, int exitCode) {
+  synchronized void write(long number, String command, TaskView task, int exitCode) {
     Instant start = null;
     Instant end = Instant.now();
-    for (JsonNode step : task.path("history")) {
-      end = Instant.parse(step.path("time").asText());
-      start = TaskText.status(step).equals("running") ? end : start;
+    for (TaskView.Entry step : task.history()) {
+      end = step.time();
+      start = step.status() == TaskStatus.RUNNING ? end : start;
     }
     start = start == null ? end : start;
     boolean hasTimedOut = CommandResult.failure(task).hasTimedOut();
@@ -160,7 +161,7 @@ final class JobLog implements AutoCloseable {
             Locale.ROOT,
             "%d\t%s\t%.3f\t%10.3f\t0\t%d\t%d\t%d\t%s\n",
             number,
-            task.path("peer").asText("-"),
+            TaskText.orDash(task.peer()),
             start.toEpochMilli() / 1e3,
             Duration.between(start, end).toMillis() / 1e3,
             CommandResult.stdoutBytes(task),

@@ -2,10 +2,11 @@ package dev.mesh.cli.run;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.MeshClient;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.builtin.StoredOutput;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +44,8 @@ final class ResultPrinter {
    * Takes the large output of a task out of the shared memory. Call this method as soon as the task
    * has ended: an earlier task, whose output is printed first, may wait for that room.
    */
-  void fetch(JsonNode task) {
-    String id = task.path("id").asText();
+  void fetch(TaskView task) {
+    String id = task.id();
     CommandResult.of(task)
         .flatMap(CommandResult::stored)
         .filter(any -> !fetched.containsKey(id))
@@ -52,18 +53,18 @@ final class ResultPrinter {
   }
 
   /** Prints the output of a task that has ended. Returns why the task counts as failed. */
-  Optional<String> print(JsonNode task) {
+  Optional<String> print(TaskView task) {
     Optional<CommandResult> command = CommandResult.of(task);
     Optional<String> loss = Optional.empty();
     if (command.isPresent()) {
       loss = printCommand(task, command.get());
-    } else if (TaskText.isCompleted(task)) {
+    } else if (task.status() == TaskStatus.COMPLETED) {
       printLines(TaskText.result(task), console::printData);
     }
     if (console.isClosed() && !hasLostOutput.getAndSet(true)) {
       console.report("mesh: cannot write to standard output, so the output is incomplete");
     }
-    if (TaskText.isCompleted(task)) {
+    if (task.status() == TaskStatus.COMPLETED) {
       return loss;
     }
     String error = TaskText.reason(task);
@@ -77,12 +78,12 @@ final class ResultPrinter {
   }
 
   /** Returns why the output could not be printed. */
-  private Optional<String> printCommand(JsonNode task, CommandResult command) {
-    String id = task.path("id").asText();
+  private Optional<String> printCommand(TaskView task, CommandResult command) {
+    String id = task.id();
     if (command.lackedFolder() && !hasToldOfFolder.getAndSet(true)) {
       console.report(
           "mesh: peer %s lacks the working folder, so each command runs there in an empty folder that is deleted afterwards; choose another with --workdir, or send the files with --each and --send"
-              .formatted(task.path("peer").asText()));
+              .formatted(TaskText.orDash(task.peer())));
     }
     if (command.warning().isPresent() && !hasWarned.getAndSet(true)) {
       console.report("mesh: task %s: %s".formatted(id, command.warning().get()));
@@ -96,7 +97,7 @@ final class ResultPrinter {
       console.printStreams(
           List.of(command.bytes("stdout")).iterator(), List.of(command.bytes("stderr")).iterator());
     }
-    if (command.isIncomplete() && TaskText.isCompleted(task)) {
+    if (command.isIncomplete() && task.status() == TaskStatus.COMPLETED) {
       console.report(
           "mesh: the output of task %s was truncated; \"output\":\"whole\" in its payload asks for all of it"
               .formatted(id));

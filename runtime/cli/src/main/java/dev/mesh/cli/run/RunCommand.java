@@ -1,6 +1,5 @@
 package dev.mesh.cli.run;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.AnyValue;
 import dev.mesh.cli.client.ClientOptions;
@@ -11,9 +10,9 @@ import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.job.Job;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
-import dev.mesh.http.json.ExtraFields;
+import dev.mesh.client.TaskCalls;
 import dev.mesh.protocols.Plural;
+import dev.mesh.task.json.ForeignFields;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -173,7 +172,7 @@ public final class RunCommand implements Callable<Integer> {
     OnSignal onSignal = new OnSignal(() -> cancel(job, report));
     try {
       report.start(job);
-      mark(client, console, name, "begin");
+      mark(client, console, name, false);
       tasks.accept(job);
     } finally {
       onSignal.close();
@@ -181,7 +180,7 @@ public final class RunCommand implements Callable<Integer> {
     }
     report.deleteUnusedFiles();
     try {
-      mark(client, console, name, "end");
+      mark(client, console, name, true);
     } catch (ClientException e) {
       console.report("mesh: the job has no report: " + e.getMessage());
     }
@@ -191,14 +190,8 @@ public final class RunCommand implements Callable<Integer> {
    * Asks a peer to record the job's beginning or end, and to run the matching hook from {@code
    * mesh.hooks}.
    */
-  private static void mark(MeshClient client, Console console, String name, String moment) {
-    JsonNode record =
-        client.post(
-            "/v1/groups/%s/%s".formatted(Urls.encode(name), moment),
-            Console.MAPPER.createObjectNode());
-    if (record.has("warning")) {
-      console.report("mesh: " + record.path("warning").asText());
-    }
+  private static void mark(MeshClient client, Console console, String name, boolean hasEnded) {
+    new TaskCalls(client).markJob(name, hasEnded).ifPresent(it -> console.report("mesh: " + it));
   }
 
   private static void cancel(Job job, RunReport report) {
@@ -217,7 +210,7 @@ public final class RunCommand implements Callable<Integer> {
     return inputs.tasks(
         input -> {
           ObjectNode task = input.task();
-          ExtraFields.removeFrom(task)
+          ForeignFields.removeOwn(task)
               .filter(warning -> !hasWarned.getAndSet(true))
               .ifPresent(
                   warning ->

@@ -10,7 +10,13 @@ import dev.mesh.cli.job.Job;
 import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.JsonFields;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -78,12 +84,12 @@ final class RunReport implements Job.Listener {
   /** Remembers the input of a task until the task is reported. */
   void begins(Inputs.Input input) {
     inputs.add(
-        input.task().path("id").asText(),
+        NewTask.idOf(input.task()),
         new OpenInputs.Entry(
             input.number(),
             input.name(),
             log.isPresent() ? input.commandLine() : "",
-            Optional.ofNullable(input.task().path("group").textValue())));
+            JsonFields.text(input.task(), "group")));
   }
 
   /** Reports no cancelled task from now on, because this process cancels the run. */
@@ -95,14 +101,14 @@ final class RunReport implements Job.Listener {
   public void accepted(String id) {}
 
   @Override
-  public void open(JsonNode task) {
+  public void open(TaskView task) {
     unhandled.check(task);
     showProgress();
   }
 
   @Override
-  public void refused(String id, JsonNode error) {
-    hasNotRun(id, error, error.path("message").asText());
+  public void refused(String id, String reason, JsonNode answer) {
+    hasNotRun(id, answer, reason);
   }
 
   @Override
@@ -120,22 +126,22 @@ final class RunReport implements Job.Listener {
   }
 
   @Override
-  public void arrived(JsonNode task) {
+  public void arrived(TaskView task) {
     if (isDropped(task)) {
       return;
     }
-    count(task.path("id").asText(), exitCode(task));
+    count(task.id(), exitCode(task));
     if (!json) {
       printer.fetch(task);
     }
   }
 
-  private boolean isDropped(JsonNode task) {
-    return isCancelling && TaskText.status(task).equals("cancelled");
+  private boolean isDropped(TaskView task) {
+    return isCancelling && task.status() == TaskStatus.CANCELLED;
   }
 
-  private static int exitCode(JsonNode task) {
-    return TaskText.isCompleted(task)
+  private static int exitCode(TaskView task) {
+    return task.status() == TaskStatus.COMPLETED
         ? ExitCode.DONE
         : Math.max(ExitCode.FAILED, CommandResult.failure(task).exitCode().orElse(ExitCode.FAILED));
   }
@@ -163,22 +169,23 @@ final class RunReport implements Job.Listener {
   }
 
   @Override
-  public void ended(JsonNode task) {
-    String id = task.path("id").asText();
+  public void ended(Reply<TaskView> answer) {
+    TaskView task = answer.value();
+    String id = task.id();
     OpenInputs.Entry input = inputs.remove(id);
-    boolean hasFailed = TaskText.status(task).equals("failed");
+    boolean hasFailed = task.status() == TaskStatus.FAILED;
     files.ended(id, !hasFailed); // only a failed task can be retried, and needs its file again
     if (isDropped(task)) {
       return;
     }
-    Optional<String> failure = print(task);
+    Optional<String> failure = print(answer);
     failure.ifPresent(reason -> fail(id, input, reason));
     if (hasFailed) {
       failed.mayRetry(id, input.group());
     }
     if (json ? console.isClosed() : printer.hasLostOutput()) {
       halt(true);
-    } else if (failure.isPresent() && TaskText.isCompleted(task)) {
+    } else if (failure.isPresent() && task.status() == TaskStatus.COMPLETED) {
       tally.addFailure();
     } else {
       log.ifPresent(it -> it.write(input.number(), input.command(), timed(task), exitCode(task)));
@@ -186,12 +193,15 @@ final class RunReport implements Job.Listener {
   }
 
   /** Returns why the task counts as failed. */
-  private Optional<String> print(JsonNode task) {
+  private Optional<String> print(Reply<TaskView> answer) {
+    TaskView task = answer.value();
     if (!json) {
       return printer.print(task);
     }
-    console.print(task);
-    return TaskText.isCompleted(task) ? Optional.empty() : Optional.of(TaskText.reason(task));
+    console.print(answer.json());
+    return task.status() == TaskStatus.COMPLETED
+        ? Optional.empty()
+        : Optional.of(TaskText.reason(task));
   }
 
   private void fail(String id, OpenInputs.Entry input, String reason) {
@@ -202,11 +212,11 @@ final class RunReport implements Job.Listener {
   }
 
   /** Returns a task with its history, which a poll leaves out. */
-  private JsonNode timed(JsonNode task) {
+  private TaskView timed(TaskView task) {
     try {
-      return task.has("history")
-          ? task
-          : client.get("/v1/tasks/" + Urls.encode(task.path("id").asText()) + "?wait=1ms");
+      return task.history().isEmpty()
+          ? new TaskCalls(client).await(task.id(), Duration.ofMillis(1)).value()
+          : task;
     } catch (ClientException e) {
       return task; // a line without the times still keeps --resume from running the task again
     }

@@ -1,11 +1,16 @@
 package dev.mesh.cli.run;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.run.Lines.Line;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.json.Submission;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.wire.WireException;
+import java.time.Instant;
 
 /** Reads a task from a line of JSONL, and names the usual causes if the line is no task. */
 final class TaskLine {
@@ -19,8 +24,10 @@ final class TaskLine {
     }
     String json = withoutCellQuotes(line.text().strip());
     try {
-      return TaskJson.checked(json);
-    } catch (Problem e) {
+      ObjectNode task = Submission.object(json.getBytes(UTF_8));
+      Submission.parse(task.deepCopy(), Instant.now());
+      return task;
+    } catch (Problem | WireException | InvalidTaskException e) {
       throw CliException.wrongUsage(line.place() + ": " + e.getMessage() + hint(json));
     }
   }

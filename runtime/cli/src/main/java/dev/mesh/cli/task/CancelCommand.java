@@ -1,10 +1,10 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.TaskText;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,14 +23,14 @@ public final class CancelCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    JsonNode task = mesh.client().delete("/v1/tasks/" + Urls.encode(id));
-    boolean cancelled = TaskText.status(task).equals("cancelled");
+    Reply<TaskView> task = mesh.tasks().cancel(id);
+    TaskStatus status = task.value().status();
+    boolean cancelled = status == TaskStatus.CANCELLED;
     if (cancelled || mesh.json()) {
-      mesh.print(task, "cancelled " + id);
+      mesh.print(task.json(), "cancelled " + id);
     }
     if (!cancelled) {
-      mesh.console()
-          .report("mesh: task %s has already ended: %s".formatted(id, TaskText.status(task)));
+      mesh.console().report("mesh: task %s has already ended: %s".formatted(id, status.text()));
     }
     return cancelled ? ExitCode.DONE : ExitCode.FAILED;
   }

@@ -1,20 +1,21 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMesh;
 import dev.mesh.protocols.tasks.RetryOrder;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.Tasks;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Finds the failed tasks that the mesh still keeps. */
 public final class FailedTasks {
-  private static final int PAGE_SIZE = 500;
 
   private FailedTasks() {}
 
@@ -23,52 +24,43 @@ public final class FailedTasks {
    *
    * @param group the task group to search; null to search all tasks
    */
-  public static Stream<JsonNode> list(MeshClient client, String group) {
-    String query =
-        "/v1/tasks?status=failed&limit="
-            + PAGE_SIZE
-            + (group == null ? "" : "&group=" + Urls.encode(group));
+  public static Stream<TaskDetails> list(RemoteMesh mesh, String group) {
+    TaskSearch all = TaskSearch.all().status(TaskStatus.FAILED).limit(Tasks.MAX_LIST);
+    TaskSearch first = group == null ? all : all.group(group);
     return Stream.iterate(
-            client.get(query),
-            page -> !page.isEmpty(),
-            page ->
-                page.size() < PAGE_SIZE
-                    ? MissingNode.getInstance()
-                    : client.get(query + "&after=" + Urls.encode(id(page.get(PAGE_SIZE - 1)))))
-        .flatMap(JsonNode::valueStream);
+            mesh.search(first),
+            Objects::nonNull,
+            page -> page.next().map(first::after).map(mesh::search).orElse(null))
+        .flatMap(page -> page.tasks().stream());
   }
 
   /**
    * Returns the ids of tasks in the {@link RetryOrder}. A command without predecessors needs no
    * other task, so its id is passed on at once, and takes no memory.
    */
-  public static Stream<String> ordered(Stream<JsonNode> tasks) {
+  public static Stream<String> ordered(Stream<TaskDetails> tasks) {
     Map<String, List<String>> later = new LinkedHashMap<>();
     Stream<String> first =
         tasks.mapMulti(
             (task, next) -> {
-              if (task.path("kind").asText().equals("exec") && !task.has("after")) {
-                next.accept(id(task));
+              if (task.view().kind().equals("exec") && task.after().isEmpty()) {
+                next.accept(task.view().id());
               } else {
-                later.put(id(task), predecessors(task));
+                later.put(task.view().id(), task.after());
               }
             });
     return Stream.concat(first, Stream.of(later).flatMap(all -> RetryOrder.of(all).stream()));
   }
 
-  private static String id(JsonNode task) {
-    return task.path("id").asText();
-  }
-
   /** Returns the given ids in the {@link RetryOrder}. */
-  static List<String> ordered(MeshClient client, List<String> ids) {
+  static List<String> ordered(RemoteMesh mesh, List<String> ids) {
     if (ids.size() == 1) {
       return ids;
     }
     Map<String, List<String>> tasks = new LinkedHashMap<>();
     for (String id : ids) {
       try {
-        tasks.put(id, predecessors(client.get("/v1/tasks/" + Urls.encode(id))));
+        tasks.put(id, mesh.describe(id).after());
       } catch (ClientException e) {
         if (ExitCode.of(e) == ExitCode.NO_QUORUM || ExitCode.of(e) == ExitCode.TIMED_OUT) {
           throw e;
@@ -77,9 +69,5 @@ public final class FailedTasks {
       }
     }
     return RetryOrder.of(tasks);
-  }
-
-  private static List<String> predecessors(JsonNode task) {
-    return task.path("after").valueStream().map(JsonNode::asText).toList();
   }
 }

@@ -1,10 +1,8 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
-import dev.mesh.client.Urls;
-import java.util.ArrayList;
+import dev.mesh.client.Reply;
+import dev.mesh.task.json.Answers;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,19 +23,14 @@ public final class PauseCommand implements Runnable {
 
   @Override
   public void run() {
-    print(mesh, kind == null ? mesh.client().get("/v1/kinds") : post(mesh, kind, "pause"));
+    print(mesh, kind == null ? mesh.tasks().paused() : mesh.tasks().setPaused(kind, true));
   }
 
-  private static JsonNode post(ClientOptions mesh, String kind, String what) {
-    return mesh.client()
-        .post("/v1/kinds/" + Urls.encode(kind) + "/" + what, Console.MAPPER.createObjectNode());
-  }
-
-  private static void print(ClientOptions mesh, JsonNode answer) {
-    List<String> kinds = new ArrayList<>();
-    answer.path("paused").forEach(kind -> kinds.add(kind.asText()));
+  private static void print(ClientOptions mesh, Reply<Answers.Paused> answer) {
+    List<String> kinds = answer.value().paused();
     mesh.print(
-        answer, kinds.isEmpty() ? "no kind is paused" : "paused: " + String.join(", ", kinds));
+        answer.json(),
+        kinds.isEmpty() ? "no kind is paused" : "paused: " + String.join(", ", kinds));
   }
 
   /** {@code mesh resume}. */
@@ -53,7 +46,7 @@ public final class PauseCommand implements Runnable {
 
     @Override
     public void run() {
-      print(mesh, post(mesh, kind, "resume"));
+      print(mesh, mesh.tasks().setPaused(kind, false));
     }
   }
 }

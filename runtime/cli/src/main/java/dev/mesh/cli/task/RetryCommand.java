@@ -1,12 +1,12 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.TaskText;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -45,34 +45,33 @@ public final class RetryCommand implements Callable<Integer> {
     if (all == !ids.isEmpty()) {
       throw new ParameterException(spec.commandLine(), "name tasks by their ids, or give --all");
     }
-    MeshClient client = mesh.client();
+    RemoteMesh client = new RemoteMesh(mesh.client());
     boolean complete = true;
     List<String> failed =
         all
             ? FailedTasks.ordered(
                     FailedTasks.list(client, group)
-                        .filter(task -> kind == null || kind.equals(task.path("kind").asText())))
+                        .filter(task -> kind == null || kind.equals(task.view().kind())))
                 .toList()
             : FailedTasks.ordered(client, ids);
     if (failed.isEmpty()) {
       mesh.console().report("mesh: no such task has failed");
     }
     for (String id : failed) {
-      complete &= retry(client, id);
+      complete &= retry(new TaskCalls(client.client()), id);
     }
     return complete ? ExitCode.DONE : ExitCode.FAILED;
   }
 
-  private boolean retry(MeshClient client, String id) {
-    JsonNode task =
-        client.post("/v1/tasks/" + Urls.encode(id) + "/retry", Console.MAPPER.createObjectNode());
-    String status = TaskText.status(task);
-    boolean open = !TaskText.hasEnded(task);
+  private boolean retry(TaskCalls tasks, String id) {
+    Reply<TaskView> task = tasks.retry(id);
+    TaskStatus status = task.value().status();
+    boolean open = !status.terminal();
     if (open || mesh.json()) {
-      mesh.print(task, "retrying " + id);
+      mesh.print(task.json(), "retrying " + id);
     }
     if (!open) {
-      mesh.console().report("mesh: task %s has not failed: it is %s".formatted(id, status));
+      mesh.console().report("mesh: task %s has not failed: it is %s".formatted(id, status.text()));
     }
     return open;
   }

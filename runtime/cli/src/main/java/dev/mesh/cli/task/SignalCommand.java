@@ -1,15 +1,15 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.TaskText;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
 import dev.mesh.persistence.Failures;
+import dev.mesh.task.TaskView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -55,11 +55,10 @@ public final class SignalCommand implements Runnable {
 
   @Override
   public void run() {
-    String path = "/v1/tasks/%s/signals/%s".formatted(Urls.encode(id), Urls.encode(name));
-    JsonNode task =
-        mesh.client()
-            .post(signalId == null ? path : path + "?id=" + Urls.encode(signalId), content());
-    mesh.print(task, "task %s has the signal; it is %s".formatted(id, TaskText.status(task)));
+    Reply<TaskView> task = mesh.tasks().signal(id, name, Optional.ofNullable(signalId), content());
+    mesh.print(
+        task.json(),
+        "task %s has the signal; it is %s".formatted(id, task.value().status().text()));
   }
 
   private byte[] content() {

@@ -1,33 +1,37 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.DurationText;
+import dev.mesh.task.Agreement;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Base64;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -72,7 +76,7 @@ public final class SubmitCommand implements Callable<Integer> {
       description =
           "Capabilities that the task asks for, such as gpu:required, ssd:preferred, or arm:3 (3 is"
               + " a weight).")
-  private List<String> capabilities;
+  private List<String> capabilities = new ArrayList<>();
 
   @Option(
       names = "--placement",
@@ -80,10 +84,10 @@ public final class SubmitCommand implements Callable<Integer> {
   private String placement;
 
   @Option(names = "--priority", description = "-100 to 100. Higher priorities run first.")
-  private Integer priority;
+  private int priority;
 
   @Option(names = "--retries", description = "How often to retry after a failure, 0 to 100.")
-  private Integer retries;
+  private int retries;
 
   @Option(
       names = "--timeout",
@@ -118,14 +122,14 @@ public final class SubmitCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "ID",
       description = "Start when these tasks have completed. Fail if any of them does not complete.")
-  private List<String> after;
+  private List<String> after = new ArrayList<>();
 
   @Option(
       names = "--after-any",
       split = ",",
       paramLabel = "ID",
       description = "Start when these tasks have ended, even if they have failed.")
-  private List<String> afterAny;
+  private List<String> afterAny = new ArrayList<>();
 
   @Option(
       names = "--limit",
@@ -164,122 +168,89 @@ public final class SubmitCommand implements Callable<Integer> {
     if (wait != null) {
       return WaitForEnd.submitAndPrint(mesh, task(), wait);
     }
-    MeshClient client = mesh.client();
-    JsonNode answer = client.post("/v1/tasks", task());
-    mesh.print(answer, answer.path("id").asText());
-    if (TaskText.status(answer).equals("queued")) {
-      warnIfUnhandled(client, answer.path("id").asText());
+    TaskCalls tasks = mesh.tasks();
+    Reply<TaskView> answer = tasks.submit(task());
+    mesh.print(answer.json(), answer.value().id());
+    if (answer.value().status() == TaskStatus.QUEUED) {
+      warnIfUnhandled(tasks, answer.value().id());
     }
     return ExitCode.DONE;
   }
 
-  private void warnIfUnhandled(MeshClient client, String taskId) {
+  private void warnIfUnhandled(TaskCalls tasks, String taskId) {
     try {
-      new UnhandledKinds(mesh.console())
-          .check(client.get("/v1/tasks?ids=" + Urls.encode(taskId)).path(0));
+      tasks
+          .getAll(List.of(taskId), Duration.ZERO)
+          .get(0)
+          .task()
+          .ifPresent(it -> new UnhandledKinds(mesh.console()).check(it.value()));
     } catch (ClientException e) {
       // The mesh has the task, so the command has succeeded.
     }
   }
 
   private ObjectNode task() {
-    ObjectNode task = Console.MAPPER.createObjectNode();
-    task.put("id", id == null ? UUID.randomUUID().toString() : id).put("kind", kind);
-    if (payload != null && payload.startsWith("@")) {
-      putContent(task, Path.of(payload.substring(1)));
-    } else if (payload != null) {
-      task.put("payload", payload);
-    }
-    if (capabilities != null) {
-      capabilities.forEach(task.putArray("capabilities")::add);
-    }
-    if (placement != null) {
-      task.put("placement", placement);
-    }
-    if (priority != null) {
-      task.put("priority", priority);
-    }
-    putTiming(task);
-    if (after != null) {
-      after.forEach(task.putArray("after")::add);
-    }
-    if (afterAny != null) {
-      afterAny.forEach(task.putArray("afterAny")::add);
-    }
-    if (group != null) {
-      task.put("group", group);
-    }
-    if (notify != null) {
-      task.put("notify", notify);
-    }
-    if (limit != null) {
-      putLimit(task.putObject("limit"));
-    }
-    if (agree != null) {
-      putAgreement(task.putObject("agree"));
-    }
-    return task;
+    return Wire.write(
+        new NewTask(
+            Optional.of(id == null ? UUID.randomUUID().toString() : id),
+            kind,
+            payload == null ? Bytes.EMPTY : content(),
+            capabilities,
+            Optional.ofNullable(placement)
+                .map(it -> Wire.constant("placement", it, Task.Placement.class)),
+            priority,
+            retries,
+            Optional.ofNullable(notBefore).map(Duration::toString),
+            Optional.ofNullable(deadline).map(Duration::toString),
+            Optional.ofNullable(timeout),
+            Optional.ofNullable(backoff).map(SubmitCommand::backoff),
+            after,
+            afterAny,
+            Optional.ofNullable(limit).map(SubmitCommand::limit),
+            Optional.ofNullable(group),
+            Optional.ofNullable(agree).map(SubmitCommand::agreement),
+            Optional.ofNullable(notify).map(it -> JsonFields.url("notify", it)),
+            TaskMetadata.NONE));
   }
 
-  private void putTiming(ObjectNode task) {
-    if (retries != null) {
-      task.put("retries", retries);
+  private static Task.Backoff backoff(String text) {
+    List<Optional<Duration>> pauses =
+        Stream.of(text.split("\\.\\.", 2)).map(DurationText::parse).toList();
+    if (pauses.contains(Optional.<Duration>empty())) {
+      throw CliException.wrongUsage("--backoff %s is not like 1s..1m or 5s".formatted(text));
     }
-    if (notBefore != null) {
-      task.put("notBefore", notBefore.toString());
-    }
-    if (deadline != null) {
-      task.put("deadline", deadline.toString());
-    }
-    if (timeout != null) {
-      task.put("timeout", timeout.toString());
-    }
-    if (backoff != null) {
-      List<String> pauses = List.of(backoff.split("\\.\\.", 2));
-      if (pauses.stream().map(DurationText::parse).anyMatch(Optional::isEmpty)) {
-        throw CliException.wrongUsage("--backoff %s is not like 1s..1m or 5s".formatted(backoff));
-      }
-      task.putObject("backoff")
-          .put("first", pauses.get(0))
-          .put("longest", pauses.get(pauses.size() - 1));
-    }
+    return new Task.Backoff(pauses.get(0).get(), pauses.get(pauses.size() - 1).get());
   }
 
-  private void putAgreement(ObjectNode json) {
-    Matcher parts = AGREE.matcher(agree);
+  private static Agreement agreement(String text) {
+    Matcher parts = AGREE.matcher(text);
     if (!parts.matches()) {
-      throw CliException.wrongUsage("--agree %s is not like 2/3".formatted(agree));
+      throw CliException.wrongUsage("--agree %s is not like 2/3".formatted(text));
     }
-    json.put("matching", Integer.parseInt(parts.group(1)))
-        .put("of", Integer.parseInt(parts.group(2)));
+    return new Agreement(Integer.parseInt(parts.group(2)), Integer.parseInt(parts.group(1)));
   }
 
-  private void putLimit(ObjectNode json) {
-    Matcher parts = LIMIT.matcher(limit);
+  private static Task.Limit limit(String text) {
+    Matcher parts = LIMIT.matcher(text);
     if (!parts.matches()) {
       throw CliException.wrongUsage(
-          "--limit %s is not like github=10 or github=10/1s".formatted(limit));
+          "--limit %s is not like github=10 or github=10/1s".formatted(text));
     }
-    json.put("key", parts.group(1)).put("max", Integer.parseInt(parts.group(2)));
-    if (parts.group(3) != null) {
-      json.put("per", parts.group(3));
-    }
+    return new Task.Limit(
+        parts.group(1),
+        Integer.parseInt(parts.group(2)),
+        Optional.ofNullable(parts.group(3)).map(it -> JsonFields.duration("per", it)));
   }
 
-  private static void putContent(ObjectNode task, Path file) {
-    byte[] content;
+  private Bytes content() {
+    if (!payload.startsWith("@")) {
+      return Bytes.utf8(JsonFields.wellFormed("payload", payload));
+    }
     try {
-      content = Files.readAllBytes(file);
+      return Bytes.wrap(Files.readAllBytes(Path.of(payload.substring(1))));
     } catch (IOException e) {
       throw CliException.wrongUsage(
-          "cannot read --payload @%s: %s".formatted(file, Failures.describe(e)));
-    }
-    try {
-      task.put(
-          "payload",
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
-    } catch (CharacterCodingException e) {
-      task.put("payloadBase64", Base64.getEncoder().encodeToString(content));
+          "cannot read --payload %s: %s".formatted(payload, Failures.describe(e)));
     }
   }
 }

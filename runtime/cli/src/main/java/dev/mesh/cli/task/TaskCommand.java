@@ -7,8 +7,10 @@ import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -49,21 +51,19 @@ public final class TaskCommand implements Callable<Integer> {
     } else if (wait != null) {
       return WaitForEnd.awaitAndPrint(mesh, id, wait);
     }
-    String path = "/v1/tasks/" + Urls.encode(id);
-    MeshClient client = mesh.client();
-    ObjectNode task = (ObjectNode) client.get(path);
-    if (!why && TaskText.status(task).equals("running")) {
+    TaskCalls tasks = mesh.tasks();
+    Reply<TaskView> task = tasks.get(id);
+    if (why) {
+      mesh.print(task.json(), TaskText.explain(mesh, task.value()));
+      return ExitCode.DONE;
+    } else if (task.value().status() == TaskStatus.RUNNING) {
       try {
-        task.set("output", client.get(path + "/handler").path("output"));
+        ((ObjectNode) task.json()).put("output", tasks.handler(id).output());
       } catch (ClientException e) {
         mesh.console().report("mesh: the task's output is not available: " + e.getMessage());
       }
     }
-    if (why) {
-      mesh.print(task, TaskText.explain(WaitForEnd.withAddress(mesh, task)));
-    } else {
-      WaitForEnd.print(mesh, task);
-    }
+    TaskText.print(mesh, task);
     return ExitCode.DONE;
   }
 }

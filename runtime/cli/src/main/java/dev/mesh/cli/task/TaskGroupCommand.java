@@ -1,15 +1,15 @@
 package dev.mesh.cli.task;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
+import dev.mesh.task.TaskGroup;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,8 +24,6 @@ import picocli.CommandLine.Parameters;
       "Exit code 4: tasks were still open after --wait; 5: some have failed, expired or were cancelled."
     })
 public final class TaskGroupCommand implements Callable<Integer> {
-  private static final List<String> STATES =
-      List.of("open", "completed", "failed", "cancelled", "expired");
 
   @Mixin private ClientOptions mesh;
 
@@ -46,46 +44,28 @@ public final class TaskGroupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    String path = "/v1/groups/" + Urls.encode(name);
-    MeshClient client = mesh.client();
-    JsonNode group = cancel ? cancelAll(client, path) : client.get(path);
-    if (wait != null && openOf(group) > 0) {
-      group = WaitForEnd.poll(client, path, wait, answer -> openOf(answer) == 0);
+    TaskCalls tasks = mesh.tasks();
+    Reply<TaskGroup> answer =
+        cancel ? tasks.cancelGroup(name) : tasks.awaitGroup(name, Duration.ZERO);
+    if (wait != null && answer.value().open() > 0) {
+      answer = tasks.awaitGroup(name, wait);
     }
-    mesh.print(group, text(group));
-    if (openOf(group) > 0) {
+    TaskGroup group = answer.value();
+    mesh.print(answer.json(), text(group));
+    if (group.open() > 0) {
       return wait == null ? ExitCode.DONE : ExitCode.TIMED_OUT;
     }
-    return isCompleted(group) || cancel ? ExitCode.DONE : ExitCode.SOME_FAILED;
+    return group.isCompleted() || cancel ? ExitCode.DONE : ExitCode.SOME_FAILED;
   }
 
-  /** Repeats a cancel as long as it gets on, because a peer answers before a large one is over. */
-  private static JsonNode cancelAll(MeshClient client, String path) {
-    JsonNode group = client.delete(path);
-    for (int before = Integer.MAX_VALUE; openOf(group) > 0 && openOf(group) < before; ) {
-      before = openOf(group);
-      group = client.delete(path);
-    }
-    return group;
-  }
-
-  private static int openOf(JsonNode group) {
-    return group.path("open").asInt();
-  }
-
-  private static boolean isCompleted(JsonNode group) {
-    return STATES.stream()
-        .filter(state -> !state.equals("completed"))
-        .allMatch(state -> group.path(state).asInt() == 0);
-  }
-
-  private static String text(JsonNode group) {
-    List<String> parts = new ArrayList<>();
-    for (String state : STATES) {
-      if (group.path(state).asInt() > 0) {
-        parts.add(group.path(state).asInt() + " " + state);
-      }
-    }
-    return String.join(", ", parts);
+  private static String text(TaskGroup group) {
+    return Stream.of(
+            group.open() + " open",
+            group.completed() + " completed",
+            group.failed() + " failed",
+            group.cancelled() + " cancelled",
+            group.expired() + " expired")
+        .filter(it -> !it.startsWith("0"))
+        .collect(Collectors.joining(", "));
   }
 }

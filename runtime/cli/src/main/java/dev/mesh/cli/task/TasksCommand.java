@@ -7,11 +7,15 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TaskText;
-import dev.mesh.client.MeshClient;
 import dev.mesh.client.Page;
-import dev.mesh.client.Urls;
+import dev.mesh.client.Reply;
+import dev.mesh.client.TaskCalls;
 import dev.mesh.protocols.ShellWords;
+import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -89,14 +93,18 @@ public final class TasksCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "--limit " + limit + " is less than 1");
     }
     Console console = mesh.console();
-    MeshClient client = mesh.client();
+    TaskCalls tasks = mesh.tasks();
     Table table =
         isOrderedByTime()
             ? new Table("submitted", "id", "kind", "status", "peer", "attempt", "note")
             : new Table("id", "kind", "status", "peer", "attempt", "note");
     int left = limit;
     do {
-      Page page = Page.read(client, query(Math.min(left, Tasks.MAX_LIST)));
+      Page page =
+          tasks.list(
+              search(Math.min(left, Tasks.MAX_LIST)),
+              Optional.ofNullable(since),
+              Optional.ofNullable(until));
       for (JsonNode task : page.items()) {
         if (mesh.json()) {
           console.print(task);
@@ -122,36 +130,28 @@ public final class TasksCommand implements Callable<Integer> {
     return kind != null || since != null || until != null || newestFirst;
   }
 
-  private Stream<String> cells(JsonNode task) {
-    return Stream.of(
-            task.path("submitted").asText(),
-            task.path("id").asText(),
-            task.path("kind").asText(),
-            TaskText.status(task),
-            TaskText.orDash(task.path("peer")),
-            TaskText.attempt(task),
-            TaskText.isCompleted(task) ? "" : note(task))
+  private Stream<Object> cells(JsonNode json) {
+    TaskView task = Reply.of(json, TaskView.class).value();
+    return Stream.<Object>of(
+            TaskCalls.details(json).map(it -> it.times().submitted().toString()).orElse(""),
+            task.id(),
+            task.kind(),
+            task.status().text(),
+            TaskText.orDash(task.peer()),
+            task.attempt() - task.latest().wakeUps(),
+            task.status() == TaskStatus.COMPLETED ? "" : task.error().or(task::why).orElse(""))
         .skip(isOrderedByTime() ? 0 : 1);
   }
 
-  private String query(int page) {
-    return "/v1/tasks?limit="
-        + page
-        + parameter("status", status)
-        + parameter("kind", kind)
-        + parameter("group", group)
-        + parameter("idPrefix", idPrefix)
-        + parameter("since", since)
-        + parameter("until", until)
-        + (newestFirst ? "&newestFirst=true" : "")
-        + parameter("after", after);
-  }
-
-  private static String parameter(String name, String value) {
-    return value == null ? "" : "&" + name + "=" + Urls.encode(value);
-  }
-
-  private static String note(JsonNode task) {
-    return task.path("error").asText(task.path("why").asText());
+  private TaskSearch search(int page) {
+    return new TaskSearch(
+        Optional.ofNullable(status).map(TaskStatus::parse),
+        Optional.ofNullable(kind),
+        Optional.ofNullable(group),
+        Optional.ofNullable(idPrefix),
+        TaskSearch.all().submitted(),
+        newestFirst,
+        page,
+        Optional.ofNullable(after));
   }
 }

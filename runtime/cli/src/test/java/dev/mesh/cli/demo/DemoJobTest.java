@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.Reply;
+import dev.mesh.task.TaskView;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,9 +94,9 @@ class DemoJobTest {
       tally.accepted(id);
     }
     ObjectNode refusal = Console.MAPPER.createObjectNode().put("message", "refused");
-    tally.refused("d", refusal);
-    tally.ended(end("a", "completed"));
-    tally.ended(end("b", "failed"));
+    tally.refused("d", "refused", refusal);
+    tally.ended(Reply.of(end("a", "completed"), TaskView.class));
+    tally.ended(Reply.of(end("b", "failed"), TaskView.class));
     tally.lost("c", "unknown");
     assertEquals(1, tally.completed());
     assertEquals(2, tally.failed());

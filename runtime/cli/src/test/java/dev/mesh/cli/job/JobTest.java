@@ -1,4 +1,6 @@
 package dev.mesh.cli.job;
+import dev.mesh.task.TaskView;
+import dev.mesh.client.Reply;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -195,14 +197,13 @@ class JobTest {
     }
 
     @Override
-    public void refused(String id, JsonNode error) {
+    public void refused(String id, String reason, JsonNode answer) {
       refused.add(id);
     }
 
     @Override
-    public void ended(JsonNode task) {
-      ended.add(task.path("id").asText());
-      onEnd.accept(task.path("id").asText());
+    public void ended(Reply<TaskView> task) {
+      ended.add(task.value().id()); onEnd.accept(task.value().id());
       if (ends.incrementAndGet() == actionAt) {
         atTurnAction.run();
       }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
+import dev.mesh.task.TaskView;
+import dev.mesh.wire.Wire;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,7 +37,7 @@ class JobLogTest {
       assertEquals(
           List.of(1L, 2L, 3L, 6L), LongStream.range(0, 9).filter(log::has).boxed().toList());
       log.open();
-      log.write(4, "true", Console.MAPPER.readTree(task), 0);
+      log.write(4, "true", Wire.read(Console.MAPPER.readTree(task), TaskView.class), 0);
     }
     assertEquals(whole + line(4), Files.readString(file));
   }

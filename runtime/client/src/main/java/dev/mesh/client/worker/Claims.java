@@ -1,19 +1,25 @@
 package dev.mesh.client.worker;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.Reply;
 import dev.mesh.client.lock.RemoteSession;
+import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.json.Claiming;
+import dev.mesh.task.json.RunReport;
 import dev.mesh.task.replay.RunInput;
+import dev.mesh.wire.Refusal;
+import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
@@ -156,14 +162,7 @@ final class Claims {
       }
     }
     try {
-      ObjectNode claim = request(session).put("max", room.tasks()).put("wait", WAIT.toString());
-      WorkJson.withTexts(claim, "kinds", handlers.keySet());
-      for (Slots.Result it : room.results()) {
-        claim
-            .withArrayProperty("results")
-            .add(WorkJson.result(it.run().token(), it.report()).put("id", it.run().id()));
-      }
-      return waitingClient.postOnce(WORK, claim);
+      return waitingClient.postOnce(WORK, request(session, Optional.empty(), room, WAIT));
     } finally {
       synchronized (this) {
         isAsking = false;
@@ -172,24 +171,39 @@ final class Claims {
     }
   }
 
-  private ObjectNode request(RemoteSession session) {
-    ObjectNode claim = JsonNodeFactory.instance.objectNode().put("session", session.id());
-    name.ifPresent(it -> claim.put("worker", it));
-    return WorkJson.withTexts(claim, "capabilities", options.capabilities());
+  private ObjectNode request(
+      RemoteSession session, Optional<String> task, Slots.Room room, Duration wait) {
+    return Wire.write(
+        new Claiming.Request(
+            name,
+            handlers.keySet(),
+            Set.copyOf(options.capabilities()),
+            task,
+            Optional.of(room.tasks()),
+            wait,
+            Optional.empty(),
+            Optional.of(session.id()),
+            room.results().stream()
+                .map(
+                    it ->
+                        new Claiming.Result(
+                            it.run().id(), RunReport.of(it.run().token(), it.report())))
+                .toList()));
   }
 
   /** Asks for a task by its id. The session that holds the task gets it again. */
   private void adopt(Strays.Stray stray) {
     if (slots.hasRoom() && handlers.containsKey(stray.task().kind())) {
-      start(
-          client.post(WORK, request(stray.session()).put("task", stray.task().id())),
-          stray.session());
+      Slots.Room one = new Slots.Room(1, List.of());
+      ObjectNode claim =
+          request(stray.session(), Optional.of(stray.task().id()), one, Duration.ZERO);
+      start(client.post(WORK, claim), stray.session());
     }
   }
 
   private void start(JsonNode tasks, RemoteSession session) {
     for (JsonNode json : tasks) {
-      RunInput task = WorkJson.input(json);
+      RunInput task = input(Reply.of(json, Claiming.Run.class).value());
       RemoteRun run = new RemoteRun(task, session, client, slots, pool);
       slots.add(run);
       if (!session.isAlive()) {
@@ -199,17 +213,27 @@ final class Claims {
     }
   }
 
+  private static RunInput input(Claiming.Run run) {
+    TaskClaims.Claimed task = run.task();
+    return new RunInput(
+        task.id(),
+        task.kind(),
+        task.payload(),
+        task.attempt(),
+        task.token(),
+        task.deadline(),
+        task.metadata(),
+        new Claiming.History(run.steps(), run.moreSteps()).toPage(),
+        Integer.MAX_VALUE); // only the peers know the largest result, and they refuse a larger one
+  }
+
   private void deliverSingly(List<Slots.Result> results) {
     results.forEach(it -> pool.execute(() -> it.run().deliver(it.report())));
   }
 
   private void pauseAfter(RuntimeException failure) {
-    boolean isForbidden =
-        failure instanceof ClientException it && it.code().equals(Optional.of("forbidden"));
-    if (isForbidden
-        && options.name().isEmpty()
-        && name.isPresent()
-        && failure.getMessage().contains(name.get())) {
+    boolean hasOtherName = failure instanceof ClientException it && it.isAbout(Refusal.NAME);
+    if (hasOtherName && options.name().isEmpty() && name.isPresent()) {
       name = Optional.empty();
       return;
     }

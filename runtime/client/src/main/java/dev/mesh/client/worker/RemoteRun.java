@@ -5,12 +5,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
 import dev.mesh.client.lock.HeldLocks;
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.json.Claiming;
+import dev.mesh.task.json.NewSteps;
+import dev.mesh.task.json.RunReport;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
@@ -18,6 +22,7 @@ import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
+import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -152,7 +157,7 @@ final class RemoteRun implements RunHost {
       if (report.outcome() != Outcome.STEP) {
         sendResult(report);
       } else if (!report.requests().isEmpty()) {
-        client.post(path("steps"), WorkJson.steps(token(), report.requests()));
+        client.post(path("steps"), Wire.write(NewSteps.of(token(), report.requests())));
       }
     } catch (ClientException | InvalidTaskException e) {
       noteFailure(e);
@@ -165,21 +170,21 @@ final class RemoteRun implements RunHost {
 
   private void sendResult(RunOutput report) throws InterruptedException {
     try {
-      post("result", WorkJson.result(token(), report));
+      post("result", RunReport.of(token(), report));
     } catch (ClientException | InvalidTaskException e) {
       if (!isInvalid(e)) {
         throw e;
       }
       // Finished steps must not run again when somebody retries the task.
       storeIfValid(report.requests());
-      post("result", WorkJson.result(token(), failure(e.getMessage())));
+      post("result", RunReport.of(token(), failure(e.getMessage())));
     }
   }
 
   private void storeIfValid(List<StepRequest> requests) throws InterruptedException {
     try {
       if (!requests.isEmpty()) {
-        post("steps", WorkJson.steps(token(), requests));
+        post("steps", NewSteps.of(token(), requests));
       }
     } catch (ClientException | InvalidTaskException e) {
       if (!isInvalid(e)) {
@@ -215,8 +220,9 @@ final class RemoteRun implements RunHost {
     return "/v1/tasks/" + id() + "/" + route;
   }
 
-  private JsonNode post(String route, ObjectNode body) throws InterruptedException {
-    return repeat(() -> client.post(path(route), body));
+  private void post(String route, Record body) throws InterruptedException {
+    ObjectNode json = Wire.write(body);
+    repeat(() -> client.post(path(route), json));
   }
 
   /** Repeats a request while its failure is temporary and the session lives. */
@@ -242,7 +248,7 @@ final class RemoteRun implements RunHost {
   void sendProgress() {
     String note = unsentProgress.getAndSet(null);
     if (note != null) {
-      client.post(path("progress"), WorkJson.token(token()).put("progress", note));
+      client.post(path("progress"), Wire.write(new Claiming.Progress(token(), Optional.of(note))));
     }
   }
 
@@ -251,7 +257,7 @@ final class RemoteRun implements RunHost {
   @Override
   public void store(List<StepRequest> requests) throws InterruptedException {
     try {
-      post("steps", WorkJson.steps(token(), requests));
+      post("steps", NewSteps.of(token(), requests));
     } catch (ClientException | InvalidTaskException e) {
       throw stopAfter(e);
     }
@@ -260,8 +266,9 @@ final class RemoteRun implements RunHost {
   @Override
   public HistoryPage read(int from) throws InterruptedException {
     try {
-      return WorkJson.history(
-          repeat(() -> client.get(path("steps") + "?token=" + token() + "&from=" + from)));
+      JsonNode page =
+          repeat(() -> client.get(path("steps") + "?token=" + token() + "&from=" + from));
+      return Reply.of(page, Claiming.History.class).value().toPage();
     } catch (ClientException e) {
       throw stopAfter(e);
     }

@@ -5,23 +5,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.task.Task;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.time.Instant;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeParseException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -31,8 +20,6 @@ import java.util.zip.Checksum;
 final class ChildChecks {
   /** The kind under which the ledger keeps a task with an agreement. */
   private static final String AGREE = "agree";
-
-  private static final int MAX_TIME_FIELDS = 6;
 
   private static final ObjectMapper SORTED =
       JsonMapper.builder()
@@ -90,52 +77,13 @@ final class ChildChecks {
         || earlierChecks(task).anyMatch(stored.check()::equals);
   }
 
-  /**
-   * Returns the checks that earlier builds may have stored. They hashed all fields, and wrote a
-   * time with an offset as seconds. A {@code String} may look like such a time, so each field that
-   * does is tried in both forms.
-   */
+  /** Returns the checks that earlier builds may have stored. They hashed all fields. */
   private static Stream<String> earlierChecks(Task child) {
-    List<String> fields = new ArrayList<>();
-    check(
-        child,
-        json -> withSeconds(json, "", field -> !fields.contains(field) && fields.add(field)));
-    // Bit N of a choice stands for field N. The last bit stands for all further fields, too.
-    return IntStream.range(0, 1 << Math.min(fields.size(), MAX_TIME_FIELDS))
-        .mapToObj(
-            choice -> {
-              Predicate<String> isTime =
-                  field ->
-                      (choice >> Math.min(fields.indexOf(field), MAX_TIME_FIELDS - 1) & 1) == 1;
-              return check(child, json -> withSeconds(json, "", isTime));
-            });
-  }
-
-  private static JsonNode withSeconds(JsonNode json, String field, Predicate<String> isTime) {
-    if (json instanceof ObjectNode object) {
-      object
-          .properties()
-          .forEach(
-              it -> it.setValue(withSeconds(it.getValue(), field + "/" + it.getKey(), isTime)));
-    } else if (json instanceof ArrayNode array) {
-      for (int i = 0; i < array.size(); i++) {
-        array.set(i, withSeconds(array.get(i), field, isTime));
-      }
-    } else if (json.isTextual()) {
-      return secondsOf(json.textValue()).filter(any -> isTime.test(field)).orElse(json);
-    }
-    return json;
-  }
-
-  /** Returns the number that Jackson writes for a time; empty if the text is no time. */
-  private static Optional<JsonNode> secondsOf(String text) {
     try {
-      Instant time = ZonedDateTime.parse(text).toInstant();
-      String nanos =
-          time.equals(Instant.EPOCH) ? "0" : ("" + (1_000_000_000 + time.getNano())).substring(1);
-      return Optional.of(new DecimalNode(new BigDecimal(time.getEpochSecond() + "." + nanos)));
-    } catch (DateTimeParseException noTime) {
-      return Optional.empty();
+      return OldTimes.forms(SORTED.readValue(child.payload().toArray(), JsonNode.class))
+          .map(form -> check(child, any -> form));
+    } catch (IOException noJson) {
+      return Stream.empty();
     }
   }
 

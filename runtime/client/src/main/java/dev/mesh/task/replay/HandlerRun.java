@@ -8,6 +8,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
 import java.time.Instant;
@@ -234,6 +235,11 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   @Override
   public Optional<Instant> deadline() {
     return task.deadline();
+  }
+
+  @Override
+  public TaskMetadata metadata() {
+    return task.metadata();
   }
 
   @Override

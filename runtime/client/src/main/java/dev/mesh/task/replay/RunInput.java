@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.TaskMetadata;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -17,5 +18,6 @@ public record RunInput(
     int attempt,
     long token,
     Optional<Instant> deadline,
+    TaskMetadata metadata,
     HistoryPage history,
     int maxResult) {}

@@ -7,6 +7,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import java.io.IOException;
@@ -41,7 +42,16 @@ class HandlerRunTest {
   private final Semaphore interrupted = new Semaphore(0);
   private final HandlerRun run =
       new HandlerRun(
-          new RunInput("t", "order", Bytes.EMPTY, 1, 1, Optional.empty(), HistoryPage.EMPTY, 1_000),
+          new RunInput(
+              "t",
+              "order",
+              Bytes.EMPTY,
+              1,
+              1,
+              Optional.empty(),
+              TaskMetadata.NONE,
+              HistoryPage.EMPTY,
+              1_000),
           new Host());
 
   /** Keeps only the names of the entries. The test ends the timers. */

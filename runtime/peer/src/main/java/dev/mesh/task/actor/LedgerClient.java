@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -25,6 +26,7 @@ public final class LedgerClient {
 
   private final int count;
   private final Supplier<Optional<String>> readOnly;
+  private final IntSupplier level;
   private final TaskRouter router;
   private final OpenCalls calls;
 
@@ -37,6 +39,7 @@ public final class LedgerClient {
   LedgerClient(TaskActors.Environment peer, TaskRouter router, OpenCalls calls) {
     this.count = peer.ledgers();
     this.readOnly = peer.readOnly();
+    this.level = () -> peer.directory().get().levels().current();
     this.router = router;
     this.calls = calls;
   }
@@ -44,6 +47,11 @@ public final class LedgerClient {
   /** Returns the number of ledgers of the mesh. */
   public int count() {
     return count;
+  }
+
+  /** Returns the feature level of the mesh. */
+  public int level() {
+    return level.getAsInt();
   }
 
   /** Returns the numbers of all ledgers. */

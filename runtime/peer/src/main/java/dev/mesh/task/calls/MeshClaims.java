@@ -14,13 +14,13 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskClaims.Claimed;
 import dev.mesh.task.TaskClaims.Preview;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
@@ -33,6 +33,7 @@ import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.schedule.rules.Run;
 import dev.mesh.task.service.StepCommands;
+import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +70,7 @@ final class MeshClaims implements StepClaims {
     this.ledgers = ledgers;
     this.sessions = sessions;
     this.maxResult = settings.maxPayload();
-    this.commands = StepCommands.of(settings);
+    this.commands = StepCommands.of(settings, ledgers::level);
   }
 
   @Override
@@ -190,7 +191,7 @@ final class MeshClaims implements StepClaims {
 
   private static Claimed task(AwardedTask award) {
     TaskSpec spec = award.content().readSpec();
-    Optional<Trace> trace = award.content().readTrace();
+    TaskMetadata metadata = TaskContents.metadataOf(award.content());
     return new Claimed(
         award.id(),
         Requirement.kindOf(spec.requirement()),
@@ -200,8 +201,9 @@ final class MeshClaims implements StepClaims {
         spec.deadline() == Long.MAX_VALUE
             ? Optional.empty()
             : Optional.of(Instant.ofEpochMilli(spec.deadline())),
-        trace.map(Trace::traceparent),
-        trace.flatMap(Trace::tracestate));
+        metadata.traceparent(),
+        metadata.tracestate(),
+        metadata);
   }
 
   @Override

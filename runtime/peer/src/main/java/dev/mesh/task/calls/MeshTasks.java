@@ -1,6 +1,7 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.lock.service.LockService;
+import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -170,7 +171,7 @@ public final class MeshTasks implements ActivityReads, Tasks {
             .handle(
                 (answer, failure) ->
                     failure != null
-                        ? Outcome.refused((TasksException) failure)
+                        ? Outcome.refused((TasksException) Failures.unwrap(failure))
                         : outcome(task, answer));
     return notification(task)
         .map(it -> outcome.thenCompose(accepted -> enqueueAfter(accepted, it)))
@@ -195,15 +196,26 @@ public final class MeshTasks implements ActivityReads, Tasks {
   }
 
   private Optional<TasksException> refusal(Task task) {
-    return ledgers.refusal().or(() -> settings.refusal(task));
+    return ledgers.refusal().or(() -> settings.refusal(task, ledgers.level()));
   }
 
   private CompletionStage<Answer> open(Task task, boolean untilEnd, Optional<Duration> limit) {
-    TaskContent content = TaskContents.of(task);
+    return send(task.id(), TaskContents.of(task), untilEnd, limit)
+        .thenCompose(
+            answer ->
+                answer instanceof Refused it && it.reason() == Answer.Reason.CONFLICT
+                    ? OldPayloads.find(ledgers, task)
+                        .thenCompose(
+                            old ->
+                                old.map(same -> send(task.id(), same, untilEnd, limit))
+                                    .orElse(CompletableFuture.completedStage(answer)))
+                    : CompletableFuture.completedStage(answer));
+  }
+
+  private CompletionStage<Answer> send(
+      String id, TaskContent content, boolean untilEnd, Optional<Duration> limit) {
     return ledgers.open(
-        ledgers.ledgerOf(task.id()),
-        number -> new Call.Submit(number, task.id(), content, untilEnd),
-        limit);
+        ledgers.ledgerOf(id), number -> new Call.Submit(number, id, content, untilEnd), limit);
   }
 
   // ---- asking

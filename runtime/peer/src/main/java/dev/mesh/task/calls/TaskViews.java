@@ -2,6 +2,7 @@ package dev.mesh.task.calls;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
@@ -22,7 +23,9 @@ import dev.mesh.task.TaskView.Attempt;
 import dev.mesh.task.TaskView.Output;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.VerifiedTask;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +65,8 @@ public final class TaskViews {
             stepsOf(task)),
         view.why(),
         withHistory ? TaskHistory.of(view) : List.of(),
-        false);
+        false,
+        Optional.of(view.waitCode()).filter(it -> it != WaitCode.OTHER).map(Wire::text));
   }
 
   static TaskDetails details(
@@ -78,7 +82,14 @@ public final class TaskViews {
             record.end().map(it -> Instant.ofEpochMilli(it.at())));
     boolean isPermanent = record.end().filter(End::isPermanent).isPresent();
     return new TaskDetails(
-        view, times, spec.group(), spec.after().tasks(), payload, isPermanent, awaitedBy);
+        view,
+        times,
+        spec.group(),
+        spec.after().tasks(),
+        payload,
+        isPermanent,
+        awaitedBy,
+        TaskContents.metadataOf(record.content()));
   }
 
   /** Converts a time of the ledger, which writes "never" as 0 or as the highest number. */

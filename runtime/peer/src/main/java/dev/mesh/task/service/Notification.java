@@ -7,6 +7,8 @@ import java.net.URI;
 /**
  * The payload of a notification task, which reports the end of another task to a URL.
  *
+ * <p>The components are the stored form, which {@code StoredFormsTest} holds fixed.
+ *
  * @param task the id of the other task
  */
 public record Notification(String task, URI url) {

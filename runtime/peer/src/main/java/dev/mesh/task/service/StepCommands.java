@@ -11,6 +11,7 @@ import dev.mesh.task.replay.StepRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * Converts what a handler reports to the form that the ledger keeps.
@@ -18,8 +19,8 @@ import java.util.function.Function;
  * @param refusal says why the mesh does not accept a task
  */
 public record StepCommands(Function<Task, Optional<TasksException>> refusal) {
-  public static StepCommands of(TaskSettings settings) {
-    return new StepCommands(settings::refusal);
+  public static StepCommands of(TaskSettings settings, IntSupplier level) {
+    return new StepCommands(task -> settings.refusal(task, level.getAsInt()));
   }
 
   public Result resultOf(String id, long token, RunOutput report) {

@@ -1,6 +1,9 @@
 package dev.mesh.task.service;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
@@ -9,10 +12,14 @@ import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunInput;
+import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -43,8 +50,31 @@ public final class TaskContents {
             task.timing().deadline().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE),
             new Predecessors(relations.after(), relations.anyEnd()),
             relations.limit().map(TaskContents::limit),
-            relations.group());
+            relations.group(),
+            store(task.metadata()));
     return TaskContent.of(spec, task.payload(), TraceHeaders.traceOf(task));
+  }
+
+  /** Encodes the metadata without its trace, which has a place of its own; empty if that is all. */
+  public static Bytes store(TaskMetadata metadata) {
+    TaskMetadata fields = metadata.withoutTrace();
+    return fields.equals(TaskMetadata.NONE)
+        ? Bytes.EMPTY
+        : Bytes.wrap(JsonFields.compact(Wire.write(fields)));
+  }
+
+  /** Decodes what {@link #store} has written. Skips the fields of later releases. */
+  public static TaskMetadata restore(Bytes stored) {
+    return stored.isEmpty()
+        ? TaskMetadata.NONE
+        : Wire.read(JsonValues.read(stored, JsonNode.class), TaskMetadata.class);
+  }
+
+  /** Returns the metadata of a stored task. */
+  public static TaskMetadata metadataOf(TaskContent task) {
+    Optional<Trace> trace = task.readTrace();
+    return restore(task.readMetadata())
+        .withTrace(trace.map(Trace::traceparent), trace.flatMap(Trace::tracestate));
   }
 
   private static Attempts attempts(Task task) {
@@ -63,6 +93,7 @@ public final class TaskContents {
         award.attempt(),
         award.token(),
         Optional.of(deadline).filter(it -> it != Long.MAX_VALUE).map(Instant::ofEpochMilli),
+        metadataOf(award.content()),
         new HistoryPage(award.steps(), award.isCut()),
         maxResult);
   }

@@ -2,8 +2,10 @@ package dev.mesh.task.service;
 
 import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import java.nio.file.Path;
@@ -67,14 +69,19 @@ public record TaskSettings(
         log.isEmpty() ? Optional.empty() : Optional.of(tasks.parsed("execution-log", Path::of)));
   }
 
-  /** Returns why these settings do not allow a task. */
-  public Optional<TasksException> refusal(Task task) {
+  /** Returns why these settings, or the feature level of the mesh, do not allow a task. */
+  public Optional<TasksException> refusal(Task task, int level) {
     if (task.payload().length() > maxPayload) {
       return Optional.of(
           new TasksException(
               TasksException.Code.TOO_LARGE,
               "the payload of task '%s' has %d bytes, more than mesh.tasks.max-payload = %d; store it elsewhere and submit its name"
                   .formatted(task.id(), task.payload().length(), maxPayload)));
+    } else if (level < Build.LEVEL_2 && !TaskContents.store(task.metadata()).isEmpty()) {
+      return Optional.of(
+          new InvalidTaskException(
+              "task '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
+                  .formatted(task.id(), TaskContents.store(task.metadata()).asUtf8())));
     }
     return task.relations().notifyUrl().flatMap(notifications::refusal);
   }

@@ -1,8 +1,8 @@
 package dev.mesh.task.service;
 
 import dev.mesh.protocols.tasks.ledger.Trace;
-import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskMetadata;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
@@ -30,7 +30,7 @@ public final class TraceHeaders {
 
   /** Returns the trace that a task names, or else the trace of the current span. */
   public static Optional<Trace> traceOf(Task task) {
-    Relations named = task.relations();
+    TaskMetadata named = task.metadata();
     if (named.traceparent().isPresent()) {
       return named.traceparent().map(parent -> begin(parent, named.tracestate()));
     }

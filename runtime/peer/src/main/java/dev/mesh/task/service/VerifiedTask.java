@@ -10,6 +10,7 @@ import dev.mesh.task.Agreement;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskMetadata;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -20,20 +21,20 @@ import java.util.stream.Stream;
  * A task with an {@link Agreement}. The ledger keeps it as a task of the kind {@value #KIND}, whose
  * handler submits the runs at the different peers.
  */
-public record VerifiedTask(Terms terms, Bytes payload) {
+public record VerifiedTask(Terms terms, Bytes payload, TaskMetadata metadata) {
   public static final String KIND = "agree";
 
   /** The retries of the wrapping task, whose handler fails if the ledger does not answer. */
   private static final int RETRIES = 10;
 
-  /** The settings that each run inherits from the original task. */
+  /** The settings that each run inherits from the original task, in their stored form. */
   record Terms(
       String kind,
-      Task.PeerChoice peer,
+      StoredParts.Peer peer,
       int priority,
       int retries,
-      Optional<Task.Limit> limit,
-      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<AttemptTimes> times) {}
+      Optional<StoredParts.Limit> limit,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<StoredParts.Times> times) {}
 
   /** Returns the task that the ledger keeps in the place of {@code task}. */
   public static Task wrap(Task task) {
@@ -41,36 +42,38 @@ public record VerifiedTask(Terms terms, Bytes payload) {
     Terms terms =
         new Terms(
             task.kind(),
-            task.peer(),
+            StoredParts.Peer.of(task.peer()),
             task.priority(),
             task.retries(),
-            all.limit(),
-            AttemptTimes.of(task));
+            StoredParts.Limit.of(all),
+            StoredParts.Times.of(task.timing()));
     return new Task(
-        task.id(),
-        KIND,
-        new BinaryWriter(256).bytes(JsonValues.write(terms)).bytes(task.payload()).done(),
-        Task.of(KIND).peer(),
-        task.priority(),
-        new Task.Timing(task.timing().notBefore(), task.timing().deadline()),
-        new Relations(
-            all.after(),
-            all.anyEnd(),
-            Optional.empty(),
-            all.group(),
-            all.notifyUrl(),
-            all.traceparent(),
-            all.tracestate()),
-        RETRIES);
+            task.id(),
+            KIND,
+            new BinaryWriter(256).bytes(JsonValues.write(terms)).bytes(task.payload()).done(),
+            Task.of(KIND).peer(),
+            task.priority(),
+            new Task.Timing(task.timing().notBefore(), task.timing().deadline()),
+            new Relations(
+                all.after(),
+                all.anyEnd(),
+                Optional.empty(),
+                all.group(),
+                all.notifyUrl(),
+                Optional.empty()),
+            RETRIES)
+        .metadata(task.metadata());
   }
 
   public static VerifiedTask of(TaskContext wrapped) {
-    return read(Bytes.wrap(wrapped.payload()));
+    VerifiedTask task = read(Bytes.wrap(wrapped.payload()));
+    return new VerifiedTask(task.terms, task.payload, wrapped.metadata());
   }
 
   public static VerifiedTask read(Bytes wrapped) {
     BinaryReader in = new BinaryReader(wrapped);
-    return new VerifiedTask(JsonValues.read(in.bytes(), Terms.class), in.bytes());
+    return new VerifiedTask(
+        JsonValues.read(in.bytes(), Terms.class), in.bytes(), TaskMetadata.NONE);
   }
 
   /** Returns the payload of the original task, or the argument if {@link #wrap} did not make it. */
@@ -83,7 +86,7 @@ public record VerifiedTask(Terms terms, Bytes payload) {
   }
 
   public Agreement agreement() {
-    return terms.peer().agreement().orElseThrow();
+    return terms.peer().restore().agreement().orElseThrow();
   }
 
   /**
@@ -102,9 +105,15 @@ public record VerifiedTask(Terms terms, Bytes payload) {
         new Task.PeerChoice(
             terms.peer().capabilities(), terms.peer().placement(), avoided, Optional.empty()),
         terms.priority(),
-        AttemptTimes.timing(terms.times(), deadline),
+        StoredParts.Times.restore(terms.times(), deadline),
         new Relations(
-            List.of(), false, terms.limit(), Optional.empty(), Optional.empty(), Optional.empty()),
-        terms.retries());
+            List.of(),
+            false,
+            terms.limit().map(StoredParts.Limit::restore),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty()),
+        terms.retries(),
+        metadata); // without the trace: the span of the wrapping task is the parent
   }
 }

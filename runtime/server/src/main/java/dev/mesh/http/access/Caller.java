@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Tasks;
+import dev.mesh.wire.Refusal;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -66,8 +67,9 @@ public record Caller(Optional<String> name, Role role) {
   public Optional<String> actingAs(Optional<String> stated) {
     if (name.isPresent() && stated.isPresent() && !name.equals(stated)) {
       throw Problem.forbidden(
-          "your token has the name '%s', so you cannot act as '%s'; leave the name out"
-              .formatted(name.get(), stated.get()));
+              "your token has the name '%s', so you cannot act as '%s'; leave the name out"
+                  .formatted(name.get(), stated.get()))
+          .about(Refusal.NAME);
     }
     return name.or(() -> stated);
   }

@@ -1,6 +1,5 @@
 package dev.mesh.http.api;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Health;
 import dev.mesh.decision.DecisionException;
@@ -9,8 +8,9 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.swarm.SwarmException;
 import dev.mesh.task.TasksException;
+import dev.mesh.wire.Refusal;
+import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -26,6 +26,7 @@ public final class Problem extends RuntimeException {
   private final int status;
   private final String code;
   private final boolean outcomeKnown;
+  private String subject;
 
   public Problem(int status, String code, String message) {
     this(status, code, message, true, null);
@@ -95,8 +96,7 @@ public final class Problem extends RuntimeException {
   }
 
   private static Problem of(Throwable refusal, Enum<?> code, int status, boolean outcomeKnown) {
-    String name = code.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    return new Problem(status, name, refusal.getMessage(), outcomeKnown, refusal);
+    return new Problem(status, Wire.text(code), refusal.getMessage(), outcomeKnown, refusal);
   }
 
   private static Problem of(LockException refusal) {
@@ -107,6 +107,12 @@ public final class Problem extends RuntimeException {
       case TOO_MUCH -> new Problem(TOO_MANY_REQUESTS, "too-much", refusal.getMessage());
       case UNAVAILABLE -> outcomeUnknown(refusal.getMessage());
     };
+  }
+
+  /** Names the {@link Refusal#subject}, before this problem is thrown. */
+  public Problem about(String value) {
+    subject = value;
+    return this;
   }
 
   public int status() {
@@ -134,11 +140,7 @@ public final class Problem extends RuntimeException {
 
   /** Writes the problem as clients see it. */
   public ObjectNode json() {
-    ObjectNode json =
-        JsonNodeFactory.instance.objectNode().put("error", code).put("message", getMessage());
-    if (status >= 500) {
-      json.put("outcomeKnown", outcomeKnown);
-    }
-    return json;
+    Optional<Boolean> isKnown = Optional.of(outcomeKnown).filter(any -> status >= 500);
+    return Wire.write(new Refusal(code, getMessage(), isKnown, Optional.ofNullable(subject)));
   }
 }

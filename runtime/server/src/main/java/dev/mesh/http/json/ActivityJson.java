@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.activity.KindWorker;
 import dev.mesh.protocols.tasks.activity.Minute;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskCounts.Kind;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -43,7 +44,7 @@ public final class ActivityJson {
   /** Writes the answer, given the activity of the {@link #shownKinds}. */
   public ObjectNode write(List<KindActivity> activities, List<String> paused) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
-    CountsJson.write(all, json.putObject("all"));
+    json.set("all", Wire.write(CountsJson.nameless(all)));
     paused.forEach(json.putArray("paused")::add);
     ArrayNode kinds = json.putArray("kinds");
     activities.forEach(it -> write(it, kinds.addObject()));
@@ -52,7 +53,7 @@ public final class ActivityJson {
 
   private void write(KindActivity activity, ObjectNode json) {
     json.put("kind", activity.kind());
-    CountsJson.write(shown.get(activity.kind()), json.putObject("counts"));
+    json.set("counts", Wire.write(CountsJson.nameless(shown.get(activity.kind()))));
     json.put("completedPerMinute", Math.round(activity.completedPerMinute() * 10) / 10.0);
     ArrayNode workers = json.putArray("workers");
     activity.workers().stream()

@@ -1,18 +1,19 @@
 package dev.mesh.http.json;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.http.body.Json;
 import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.json.Claiming;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.StepClaims;
+import dev.mesh.wire.Wire;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -33,32 +34,18 @@ public final class ClaimJson {
         runs,
         run ->
             readOn(claims, run.task(), run.history(), MAX_PAGES / runs.size())
-                .thenApply(history -> putPredecessors(write(run), history)));
+                .thenApply(history -> write(run, history)));
   }
 
-  private static ObjectNode write(StepClaims.Run run) {
-    TaskClaims.Claimed task = run.task();
-    ObjectNode json = JsonNodeFactory.instance.objectNode();
-    json.put("id", task.id()).put("kind", task.kind());
-    Json.putBytes(json, "payload", task.payload());
-    json.put("attempt", task.attempt()).put("token", task.token());
-    task.deadline().ifPresent(time -> json.put("deadline", time.toString()));
-    task.traceparent().ifPresent(span -> json.put("traceparent", span));
-    task.tracestate().ifPresent(state -> json.put("tracestate", state));
-    run.history().entries().forEach(entry -> add(entry, json.withArrayProperty("steps")));
-    return run.history().isCut() ? json.put("moreSteps", true) : json;
-  }
-
-  /** Writes a page of a history. */
-  public static ObjectNode write(HistoryPage page) {
-    ObjectNode json = JsonNodeFactory.instance.objectNode();
-    ArrayNode steps = json.putArray("steps");
-    page.entries().forEach(entry -> add(entry, steps));
-    return json.put("moreSteps", page.isCut());
-  }
-
-  private static void add(Steps.Step entry, ArrayNode steps) {
-    Json.putBytes(steps.addObject().put("name", entry.name()), "value", entry.result());
+  private static ObjectNode write(StepClaims.Run run, HistoryPage known) {
+    Claiming.History first = Claiming.History.of(run.history());
+    return Wire.write(
+        new Claiming.Run(
+            run.task(),
+            first.steps(),
+            first.moreSteps(),
+            predecessors(known),
+            mayLackPredecessors(known)));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */
@@ -85,19 +72,19 @@ public final class ClaimJson {
         Stream.concat(first.entries().stream(), next.entries().stream()).toList(), next.isCut());
   }
 
-  private static ObjectNode putPredecessors(ObjectNode task, HistoryPage history) {
-    Map<String, ObjectNode> byId = new LinkedHashMap<>();
+  private static List<Claiming.Predecessor> predecessors(HistoryPage history) {
+    Map<String, Claiming.Predecessor> byId = new LinkedHashMap<>();
     for (Steps.Step entry : history.entries()) {
+      Optional<Bytes> value = Optional.of(entry.result());
       if (entry.name().startsWith(StepNames.AFTER)) {
         String id = entry.name().substring(StepNames.AFTER.length());
-        byId.put(id, task.objectNode().put("id", id));
-        Json.putBytes(byId.get(id), "result", entry.result());
+        byId.put(id, new Claiming.Predecessor(id, value, Optional.empty()));
       } else if (entry.name().startsWith(ENDED_AFTER)) {
         String id = entry.name().substring(ENDED_AFTER.length());
-        byId.putIfAbsent(id, task.objectNode().put("id", id).put("error", entry.result().asUtf8()));
+        byId.putIfAbsent(
+            id, new Claiming.Predecessor(id, Optional.empty(), value.map(Bytes::asUtf8)));
       }
     }
-    byId.values().forEach(it -> task.withArrayProperty("predecessors").add(it));
-    return mayLackPredecessors(history) ? task.put("morePredecessors", true) : task;
+    return List.copyOf(byId.values());
   }
 }

@@ -9,6 +9,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route.Trait;
 import dev.mesh.http.wire.Exchange;
+import dev.mesh.wire.Refusal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -170,10 +171,11 @@ public final class Router {
     if (allowed.isEmpty()) {
       return JsonResponses.problem(
           new Problem(
-              404,
-              "not-found",
-              "there is no route '/%.200s'; /v1/openapi.json lists all routes"
-                  .formatted(String.join("/", target.segments()))));
+                  404,
+                  "not-found",
+                  "there is no route '/%.200s'; /v1/openapi.json lists all routes"
+                      .formatted(String.join("/", target.segments())))
+              .about(Refusal.ROUTE));
     }
     String why = "this route does not support %.20s; use %s".formatted(method, allowed);
     return JsonResponses.problem(new Problem(405, "method-not-allowed", why))

@@ -1,11 +1,15 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.json.ForeignFields;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -18,15 +22,25 @@ final class TaskTools {
 
   private TaskTools() {}
 
+  /**
+   * Returns the arguments that a submission must not ignore: those that the tool describes, all
+   * other fields of a task, and those for which a task is refused.
+   */
+  static Set<String> heeded(Set<String> described, ObjectNode arguments) {
+    Set<String> names = new HashSet<>(described);
+    arguments
+        .propertyStream()
+        .filter(it -> !ForeignFields.isOwn(it))
+        .forEach(it -> names.add(it.getKey()));
+    return names;
+  }
+
   static CompletionStage<ObjectNode> submit(ToolCall call) {
-    ObjectNode task =
-        call.arguments
-            .deepCopy()
-            .retain(TaskJson.FIELDS)
-            .put("kind", call.text("kind").orElse(AGENT_KIND));
+    ObjectNode task = call.arguments.deepCopy().put("kind", call.text("kind").orElse(AGENT_KIND));
+    task.remove("wait");
     Duration wait = call.waitTime();
-    return call.tasks()
-        .enqueue(TaskJson.parse(task, call.mesh.now()))
+    return Submission.parse(task, call.mesh.now())
+        .enqueue(call.tasks())
         .thenCompose(submitted -> awaitAccepted(call.tasks(), submitted.view(), wait))
         .thenApply(TaskJson::write);
   }

@@ -115,7 +115,9 @@ public final class Tools {
    */
   public CompletionStage<ObjectNode> call(Agent agent, String name, ObjectNode arguments) {
     Tool tool = tools(true).filter(it -> it.name().equals(name)).findAny().orElseThrow();
-    Set<String> known = descriptions.getObject(name + ".inputSchema.properties").keySet();
+    Set<String> described = descriptions.getObject(name + ".inputSchema.properties").keySet();
+    Set<String> known =
+        name.equals("task_submit") ? TaskTools.heeded(described, arguments) : described;
     ToolCall call = new ToolCall(mesh, agent, arguments.deepCopy().retain(known));
     return CompletableFuture.completedFuture(tool.role())
         .thenAccept(agent.caller()::checkRole)

@@ -1,18 +1,16 @@
 package dev.mesh.mcp.tools;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.ClaimJson;
-import dev.mesh.http.json.RunJson;
 import dev.mesh.http.json.TaskJson;
-import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.task.TaskClaims;
+import dev.mesh.task.json.RunReport;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -49,9 +47,9 @@ final class WorkTools {
         .thenCompose(
             tasks -> {
               ObjectNode json = JsonResponses.object();
-              write(tasks.ready(), json.putArray("ready"));
+              json.set("ready", Wire.write(tasks.ready()));
               json.put("more", tasks.moreReady());
-              write(tasks.held(), json.putArray("yours"));
+              json.set("yours", Wire.write(tasks.held()));
               if (tasks.moreHeld()) {
                 json.put("moreYours", true);
               }
@@ -80,16 +78,6 @@ final class WorkTools {
                       "tasks of the kinds %s are ready for others; to see them, give their 'kinds' and the 'capabilities' that they need"
                           .formatted(kinds));
             });
-  }
-
-  private static void write(List<TaskClaims.Preview> tasks, ArrayNode json) {
-    tasks.forEach(
-        task ->
-            json.addObject()
-                .put("id", task.id())
-                .put("kind", task.kind())
-                .put("priority", task.priority())
-                .put("preview", task.payload().asUtf8()));
   }
 
   static CompletionStage<ObjectNode> claim(ToolCall call) {
@@ -187,17 +175,12 @@ final class WorkTools {
 
   static CompletionStage<ObjectNode> complete(ToolCall call) {
     String id = TaskTools.id(call);
-    long token = JsonFields.number(call.arguments, "token").orElseThrow();
-    Optional<Bytes> result = call.content("result");
-    Optional<String> error = call.text("error");
-    if (result.isPresent() == error.isPresent()) {
+    RunReport report = Wire.read(call.arguments, RunReport.class);
+    if (report.result().isPresent() == report.error().isPresent()) {
       throw Problem.invalid("give either 'result', or 'error' if you could not do the task");
     }
-    Outcome failure = RunJson.kindOfFailure(call.arguments);
-    RunOutput end =
-        error.isPresent()
-            ? new RunOutput(failure, Bytes.utf8(error.get()), List.of())
-            : new RunOutput(Outcome.SUCCESS, result.get(), List.of());
+    long token = report.token();
+    RunOutput end = report.toOutput(call.mesh.now());
     return call.agent
         .caller()
         .checkHolds(call.tasks(), id, token)

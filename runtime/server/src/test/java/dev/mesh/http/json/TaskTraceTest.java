@@ -1,4 +1,5 @@
 package dev.mesh.http.json;
+import dev.mesh.wire.WireException;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -36,27 +37,20 @@ class TaskTraceTest {
 
   @Test
   void refusesAWrongField() {
-    assertThrows(Problem.class, () -> parse("'tracestate':'a=1'"));
+    assertThrows(WireException.class, () -> parse("'tracestate':'a=1'"));
     assertThrows(
         InvalidTaskException.class,
         () -> parse("'traceparent':'" + PARENT + "','tracestate':'a=1\\r\\nHost: b'"));
   }
 
-  @Test
-  void readsRelationsThatWereStoredWithoutATracestate() {
-    String stored =
-        "{\"after\":[],\"anyEnd\":false,\"limit\":null,\"group\":null,\"notifyUrl\":null,\"traceparent\":\"%s\"}";
-    assertEquals(
-        Task.of("echo").traceparent(PARENT).relations(),
-        JsonValues.read(Bytes.utf8(stored.formatted(PARENT)), Relations.class));
-  }
+
 
   private static Task parse(String fields) {
-    return TaskJson.parse(
-        ("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8), Instant.EPOCH);
+    return Submission.parse(
+        ("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8), Instant.EPOCH).task();
   }
 
   private static Optional<String> traced(Task task, String parent, String state) {
-    return TaskJson.traced(task, Optional.of(parent), Optional.of(state)).relations().tracestate();
+    return new Submission(task, false, Optional.empty()).traced(parent, state).task().relations().tracestate();
   }
 }

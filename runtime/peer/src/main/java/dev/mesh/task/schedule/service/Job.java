@@ -3,9 +3,9 @@ package dev.mesh.task.schedule.service;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
-import dev.mesh.task.service.AttemptTimes;
+import dev.mesh.task.service.StoredParts;
+import dev.mesh.task.service.TaskContents;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
@@ -16,27 +16,30 @@ import java.util.Optional;
  *
  * @param payload in base64
  * @param deadline the time from the start to the deadline
+ * @param metadata see {@link TaskContents#store}
  */
 public record Job(
     String kind,
     String payload,
-    Task.PeerChoice peer,
+    StoredParts.Peer peer,
     int priority,
     Optional<Duration> deadline,
-    Relations relations,
+    StoredParts.Links relations,
     int retries,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<AttemptTimes> times) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<StoredParts.Times> times,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> metadata) {
 
   public static Job of(Task task, Instant now) {
     return new Job(
         task.kind(),
         Base64.getEncoder().encodeToString(task.payload().toArray()),
-        task.peer(),
+        StoredParts.Peer.of(task.peer()),
         task.priority(),
         task.timing().deadline().map(deadline -> wholeSeconds(Duration.between(now, deadline))),
-        task.relations(),
+        StoredParts.Links.of(task.relations()),
         task.retries(),
-        AttemptTimes.of(task));
+        StoredParts.Times.of(task.timing()),
+        Optional.of(TaskContents.store(task.metadata()).asUtf8()).filter(it -> !it.isEmpty()));
   }
 
   /**
@@ -61,10 +64,11 @@ public record Job(
         id,
         kind,
         Bytes.wrap(Base64.getDecoder().decode(payload)),
-        peer,
+        peer.restore(),
         priority,
-        AttemptTimes.timing(times, deadline.map(start::plus)),
-        relations,
-        retries);
+        StoredParts.Times.restore(times, deadline.map(start::plus)),
+        relations.restore(),
+        retries,
+        TaskContents.restore(Bytes.utf8(metadata.orElse(""))));
   }
 }

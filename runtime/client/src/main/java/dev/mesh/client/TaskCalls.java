@@ -1,0 +1,198 @@
+package dev.mesh.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.task.TaskDetails;
+import dev.mesh.task.TaskGroup;
+import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.json.Answers;
+import dev.mesh.wire.Refusal;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apiguardian.api.API;
+
+/**
+ * The routes of tasks, groups and kinds, for {@link RemoteMesh} and the command line. A task to
+ * submit is the JSON of a {@link dev.mesh.task.json.NewTask}, and must have an id. Thread-safe.
+ */
+@API(status = API.Status.INTERNAL)
+public record TaskCalls(MeshClient client) {
+
+  private static final String TASKS = "/v1/tasks";
+
+  /** The longest wait of one request. It is short, so that a dead peer is noticed soon. */
+  static final Duration MAX_POLL = Duration.ofSeconds(20);
+
+  /**
+   * One answer of several: a task, or the reason why there is none.
+   *
+   * @param json the answer as it came
+   */
+  public record Item(Optional<Reply<TaskView>> task, Optional<Refusal> refusal, JsonNode json) {
+
+    /** A failed task has an {@code error}, too, so the status tells the two apart. */
+    private static Item of(JsonNode json) {
+      return json.has("status")
+          ? new Item(Optional.of(view(json)), Optional.empty(), json)
+          : new Item(Optional.empty(), Optional.of(Reply.of(json, Refusal.class).value()), json);
+    }
+  }
+
+  /** Submits a task. For a new one, the answer has only the id and the status. */
+  public Reply<TaskView> submit(JsonNode task) {
+    return view(client.post(TASKS, task));
+  }
+
+  /** Submits a task, and waits for its end with one request. */
+  public Reply<TaskView> submit(JsonNode task, Duration wait) {
+    return view(client.post(TASKS + "?wait=" + wait, task, wait));
+  }
+
+  /**
+   * Submits tasks with one request.
+   *
+   * @param wait how long the peer waits for their ends; with zero, only ids and statuses come back
+   */
+  public List<Item> submitAll(List<? extends JsonNode> tasks, Duration wait) {
+    String path = wait.isZero() ? TASKS : TASKS + "?wait=" + wait;
+    return client.postLines(path, tasks).stream().map(Item::of).toList();
+  }
+
+  /** Returns a task at once. From 0.3 on, the answer also has the {@link #details}. */
+  public Reply<TaskView> get(String id) {
+    return view(client.get(path(id)));
+  }
+
+  /** Returns up to 100 tasks without their histories, when all have ended or the wait is over. */
+  public List<Item> getAll(List<String> ids, Duration wait) {
+    String names = ids.stream().map(Urls::encode).collect(Collectors.joining(","));
+    JsonNode tasks = client.get(TASKS + "?ids=" + names + "&wait=" + wait, wait);
+    return tasks.valueStream().map(Item::of).toList();
+  }
+
+  /** Returns a task when it has ended, or after {@code wait}. */
+  public Reply<TaskView> await(String id, Duration wait) {
+    return poll(path(id), wait, TaskCalls::view, task -> task.status().terminal());
+  }
+
+  /** Returns the details in an answer of {@link #get} or of a list; empty in any other. */
+  public static Optional<TaskDetails> details(JsonNode task) {
+    return Optional.of(task)
+        .filter(it -> it.has("submitted"))
+        .map(it -> Reply.of(it, TaskDetails.class).value());
+  }
+
+  public Answers.Handler handler(String id) {
+    return Reply.of(client.get(path(id) + "/handler"), Answers.Handler.class).value();
+  }
+
+  public Reply<TaskView> cancel(String id) {
+    return view(client.delete(path(id)));
+  }
+
+  /** Runs a failed task again. The request is repeated if its outcome is unknown. */
+  public Reply<TaskView> retry(String id) {
+    return view(post(path(id) + "/retry"));
+  }
+
+  /** Runs a failed task again, at most once. */
+  Reply<TaskView> retryOnce(String id) {
+    return view(client.writeForJson("POST", path(id) + "/retry", new byte[0]));
+  }
+
+  /** Sends a signal. With an id, the signal is queued. */
+  public Reply<TaskView> signal(String id, String name, Optional<String> signalId, byte[] value) {
+    String query = parameter("?id=", signalId);
+    return view(client.post(path(id) + "/signals/" + Urls.encode(name) + query, value));
+  }
+
+  /**
+   * Returns a page of tasks with their {@link #details}.
+   *
+   * @param since a time, or a duration before the peer's present time; so is {@code until}
+   */
+  public Page list(TaskSearch search, Optional<String> since, Optional<String> until) {
+    return Page.read(
+        client, Urls.tasks(search) + parameter("&since=", since) + parameter("&until=", until));
+  }
+
+  private static String parameter(String start, Optional<String> value) {
+    return value.map(it -> start + Urls.encode(it)).orElse("");
+  }
+
+  // ---- groups and kinds
+
+  /** Returns a group when all its tasks have ended, or after {@code wait}. */
+  public Reply<TaskGroup> awaitGroup(String name, Duration wait) {
+    return poll(
+        groupPath(name), wait, it -> Reply.of(it, TaskGroup.class), group -> group.open() == 0);
+  }
+
+  /** Repeats a cancel as long as it gets on, because a peer answers before a large one is over. */
+  public Reply<TaskGroup> cancelGroup(String name) {
+    int before = Integer.MAX_VALUE;
+    while (true) {
+      Reply<TaskGroup> group = Reply.of(client.delete(groupPath(name)), TaskGroup.class);
+      if (group.value().open() == 0 || group.value().open() >= before) {
+        return group;
+      }
+      before = group.value().open();
+    }
+  }
+
+  /** Records the beginning or the end of a job, and runs its hook. Returns a warning, if any. */
+  public Optional<String> markJob(String group, boolean hasEnded) {
+    JsonNode answer = post(groupPath(group) + (hasEnded ? "/end" : "/begin"));
+    return Reply.of(answer, Answers.Milestone.class).value().warning();
+  }
+
+  public Reply<Answers.Paused> paused() {
+    return Reply.of(client.get("/v1/kinds"), Answers.Paused.class);
+  }
+
+  public Reply<Answers.Paused> setPaused(String kind, boolean isPaused) {
+    String path = "/v1/kinds/" + Urls.encode(kind) + (isPaused ? "/pause" : "/resume");
+    return Reply.of(post(path), Answers.Paused.class);
+  }
+
+  private <T> Reply<T> poll(
+      String path, Duration wait, Function<JsonNode, Reply<T>> read, Predicate<T> isFinal) {
+    long startNanos = System.nanoTime();
+    Duration next = nextWait(wait, 0);
+    while (true) {
+      Reply<T> answer = read.apply(client.get(path + "?wait=" + next, next));
+      next = nextWait(wait, System.nanoTime() - startNanos);
+      if (isFinal.test(answer.value()) || next.isZero()) {
+        return answer;
+      }
+    }
+  }
+
+  /** Returns how long the next request of a wait may take. */
+  static Duration nextWait(Duration wait, long passedNanos) {
+    Duration rest = wait.minusNanos(passedNanos).truncatedTo(ChronoUnit.MILLIS);
+    return rest.isNegative() ? Duration.ZERO : Collections.min(List.of(rest, MAX_POLL));
+  }
+
+  private JsonNode post(String path) {
+    return client.post(path, MeshClient.MAPPER.createObjectNode());
+  }
+
+  private static Reply<TaskView> view(JsonNode json) {
+    return Reply.of(json, TaskView.class);
+  }
+
+  private static String path(String id) {
+    return TASKS + "/" + Urls.encode(id);
+  }
+
+  private static String groupPath(String name) {
+    return "/v1/groups/" + Urls.encode(name);
+  }
+}

@@ -1,0 +1,34 @@
+package dev.mesh.task;
+
+import dev.mesh.wire.Wire;
+import java.util.Optional;
+import org.apiguardian.api.API;
+
+/**
+ * The fields of a task that the mesh passes on unchanged: from the submitter to the task's details,
+ * to its claims and to its handler. Immutable. Later releases add components, so begin with {@link
+ * #NONE} and not with the constructor.
+ *
+ * @param traceparent the submitter's span, see {@link Task#traceparent(String)}
+ * @param tracestate the vendors' data that goes with {@code traceparent}
+ */
+@Wire.Sparse
+public record TaskMetadata(Optional<String> traceparent, Optional<String> tracestate) {
+
+  public static final TaskMetadata NONE = new TaskMetadata(Optional.empty(), Optional.empty());
+
+  @API(status = API.Status.INTERNAL)
+  public TaskMetadata {
+    tracestate = tracestate.filter(it -> !it.isEmpty());
+  }
+
+  /** Returns the same fields with another trace. */
+  public TaskMetadata withTrace(Optional<String> parent, Optional<String> state) {
+    return new TaskMetadata(parent, state);
+  }
+
+  /** Returns the fields that a repeated submission must have, too. Its span may differ. */
+  public TaskMetadata withoutTrace() {
+    return withTrace(Optional.empty(), Optional.empty());
+  }
+}

@@ -1,0 +1,33 @@
+package dev.mesh.task.json;
+
+import dev.mesh.task.TaskCounts;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.wire.Wire;
+import java.util.List;
+import java.util.Optional;
+
+/** The answers about tasks that are no records of the API. */
+public final class Answers {
+
+  private Answers() {}
+
+  /** A new task, for a submitter that does not wait. */
+  public record Accepted(String id, TaskStatus status) {}
+
+  /** What the handler of a running task is doing. */
+  public record Handler(String id, String output, List<String> stack) {}
+
+  public record Paused(List<String> paused) {}
+
+  /**
+   * The counts of tasks with their sum.
+   *
+   * @param all the sum of all kinds, which has no name
+   * @param moreKinds only in a status, which has the busiest kinds: the number of the others
+   */
+  public record Counts(
+      TaskCounts.Kind all, @Wire.Flat TaskCounts shown, Optional<Integer> moreKinds) {}
+
+  /** The record of a job's beginning or end, as far as its submitter reads it. */
+  public record Milestone(Optional<String> warning) {}
+}

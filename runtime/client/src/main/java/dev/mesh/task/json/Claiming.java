@@ -1,0 +1,67 @@
+package dev.mesh.task.json;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.task.TaskClaims;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.wire.Wire;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** What an outside worker asks for, and what it gets. {@link RunReport} has what it reports. */
+public final class Claiming {
+
+  private Claiming() {}
+
+  /** A {@link TaskClaims.Claim}, with the results of earlier tasks. */
+  @Wire.Sparse
+  public record Request(
+      Optional<String> worker,
+      Set<String> kinds,
+      Set<String> capabilities,
+      Optional<String> task,
+      Optional<Integer> max,
+      @Wire.Name("wait") Duration maxWait,
+      Optional<Duration> lease,
+      Optional<String> session,
+      List<Result> results) {}
+
+  /** The end of a run that goes with a claim. */
+  @Wire.Described(as = "a result", like = "{\"id\":\"t1\",\"token\":17,\"result\":\"done\"}")
+  public record Result(@Wire.Required("\"t1\"") String id, @Wire.Flat RunReport report) {}
+
+  /** A claimed task, with the beginning of its history and the outcomes of its predecessors. */
+  @Wire.Sparse
+  public record Run(
+      @Wire.Flat TaskClaims.Claimed task,
+      List<Entry> steps,
+      boolean moreSteps,
+      List<Predecessor> predecessors,
+      boolean morePredecessors) {}
+
+  public record Predecessor(String id, Optional<Bytes> result, Optional<String> error) {}
+
+  /** An entry of a history. */
+  public record Entry(String name, Bytes value) {}
+
+  /** Consecutive entries of a history. */
+  public record History(List<Entry> steps, boolean moreSteps) {
+
+    public static History of(HistoryPage page) {
+      return new History(
+          page.entries().stream().map(it -> new Entry(it.name(), it.result())).toList(),
+          page.isCut());
+    }
+
+    public HistoryPage toPage() {
+      return new HistoryPage(
+          steps.stream().map(it -> new Steps.Step(it.name(), 0, it.value())).toList(), moreSteps);
+    }
+  }
+
+  /** Renews a lease, with a note for people. */
+  public record Progress(
+      @Wire.Required(RunReport.TOKEN) long token, @Wire.Note Optional<String> progress) {}
+}

@@ -1,0 +1,103 @@
+package dev.mesh.task.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.UnknownFields;
+import dev.mesh.protocols.Spelling;
+import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Judges the fields of a submitted task that {@link NewTask} does not have. A misspelt field is
+ * refused. So is a field that asks for something under the name of another task queue, because the
+ * task would run without it. Any other field is the client's own, and is ignored with a warning, as
+ * 0.1 and 0.3 accept it.
+ */
+public final class ForeignFields {
+
+  private static final Set<String> KNOWN = Wire.fields(NewTask.class);
+
+  /** Other names for a field, in lower case and without separators. */
+  private static final Map<String, String> OTHER_NAMES =
+      Map.of(
+          "notBefore",
+          "notbefore|(initial|start)?delay(ed)?(until)?|eta|countdown|at|when|earliest(start)?"
+              + "|(run|start|execute|process|perform|schedule|scheduled|due|available|visible)(at|in|after|for|time|date)",
+          "after",
+          "after(all|ids|tasks?)|depends(on)?|dependency|dependencies|deps|needs|requires|prerequisites|predecessors?|waitfor|blockedby|upstream",
+          "deadline",
+          "deadline|ttl|timetolive|notafter|expiry|expiration|expires?(at|in|after)?|validuntil",
+          "timeout",
+          "(execution|run|task|job|attempt|starttoclose)?timeout|timelimit|max(duration|runtime)",
+          "retries",
+          "(max|num)?(retries|retry|attempts|tries)|retry(count|limit|policy)",
+          "backoff",
+          "(retry)?backoff|retry(delay|interval)",
+          "limit",
+          "(max)?concurren(cy|t)(key|limit)?|ratelimit|throttle",
+          "capabilities",
+          "requirements|requiredcapabilities",
+          "notify",
+          "(notify|callback|webhook)(url|uri)?",
+          "id",
+          "(idempotency|dedup|dedupe|deduplication|unique|singleton)(key|id)");
+
+  private static final Pattern REPETITION = Pattern.compile("cron|schedule|every|repeat|interval");
+  private static final Pattern UNIT =
+      Pattern.compile("(?<=.)(ms|millis|milliseconds|secs?|seconds|minutes|hours)$");
+
+  private ForeignFields() {}
+
+  /** Removes the client's own fields from a task. Returns the warning, if there were any. */
+  public static Optional<String> removeOwn(ObjectNode task) {
+    List<String> own =
+        task.propertyStream().filter(ForeignFields::isOwn).map(Map.Entry::getKey).toList();
+    if (own.isEmpty()) {
+      return Optional.empty();
+    }
+    task.remove(own);
+    return Optional.of(
+        "a task has no field '%.200s', so it is ignored; leave it out, or put it into the payload"
+            .formatted(String.join("', '", own)));
+  }
+
+  /** Returns whether a task may be accepted without a field. */
+  public static boolean isOwn(Map.Entry<String, JsonNode> field) {
+    return !KNOWN.contains(field.getKey())
+        && Spelling.nearest(field.getKey(), KNOWN).isEmpty()
+        && remedy(field).isEmpty();
+  }
+
+  /** Refuses a field that asks for something, and names the right one. */
+  static void refuseRequests(JsonNode task) {
+    for (Map.Entry<String, JsonNode> field : task.properties()) {
+      Optional<String> remedy = remedy(field);
+      if (remedy.isPresent()) {
+        throw new WireException(
+            "a task has no field '%.100s'; %s".formatted(field.getKey(), remedy.get()));
+      }
+    }
+  }
+
+  /** Returns empty unless a field asks for something. Null, 0, false and [] ask for nothing. */
+  private static Optional<String> remedy(Map.Entry<String, JsonNode> field) {
+    if (KNOWN.contains(field.getKey()) || UnknownFields.isUnset(field.getValue())) {
+      return Optional.empty();
+    }
+    String plain = field.getKey().toLowerCase(Locale.ROOT).replace("_", "").replace("-", "");
+    String name = UNIT.matcher(plain).replaceFirst("");
+    if (REPETITION.matcher(name).matches()) {
+      return Optional.of("use 'notBefore' for one later run, or a schedule for several");
+    }
+    return OTHER_NAMES.entrySet().stream()
+        .filter(it -> name.matches(it.getValue()))
+        .findAny()
+        .map(it -> "did you mean '%s'?".formatted(it.getKey()));
+  }
+}

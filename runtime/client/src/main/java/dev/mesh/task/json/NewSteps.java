@@ -1,0 +1,73 @@
+package dev.mesh.task.json;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.task.replay.StepRequest;
+import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * What a run that goes on adds to its history. {@link dev.mesh.task.replay.ReportChecks} checks the
+ * names and sizes later.
+ *
+ * @param steps each is an entry, a timer or a child
+ */
+public record NewSteps(
+    @Wire.Required(RunReport.TOKEN) long token,
+    @Wire.Required("[{\"name\":\"charge\",\"value\":\"paid\"}]") List<ObjectNode> steps) {
+
+  private static final String NAME = "\"charge\"";
+
+  private record Entry(@Wire.Required(NAME) String name, @Wire.Base64 Bytes value) {}
+
+  private record Timer(
+      @Wire.Required(NAME) String name, long timerMillis, @Wire.Note String note) {}
+
+  private record Child(
+      @Wire.Required(NAME) String name,
+      @Wire.Required("\"echo\", the child's kind") String check,
+      boolean detached,
+      ObjectNode task) {}
+
+  public static NewSteps of(long token, List<StepRequest> requests) {
+    return new NewSteps(token, requests.stream().map(NewSteps::form).map(Wire::write).toList());
+  }
+
+  private static Record form(StepRequest request) {
+    if (request instanceof StepRequest.Child it) {
+      return new Child(it.name(), it.check(), it.isDetached(), NewTask.writeWithoutId(it.task()));
+    }
+    StepCommand command = ((StepRequest.Plain) request).command();
+    return command instanceof StepCommand.StartTimer timer
+        ? new Timer(timer.name(), timer.millis(), timer.note())
+        : new Entry(command.name(), ((StepCommand.Store) command).value());
+  }
+
+  /** Reads the steps. The durations of children count from {@code now}. */
+  public List<StepRequest> requests(Instant now) {
+    // A step may have the fields of another kind of step, if they are null.
+    return steps.stream().map(it -> request(it.removeNulls(), now)).toList();
+  }
+
+  private static StepRequest request(ObjectNode json, Instant now) {
+    if (json.has("task")) {
+      Child child = Wire.parse("a child", json, Child.class);
+      if (child.task().hasNonNull("id")) {
+        throw new WireException(
+            "the task of '%.100s' has an 'id'; leave it out, because a child's name gives its id"
+                .formatted(child.name()));
+      }
+      return new StepRequest.Child(
+          child.name(), child.check(), child.detached(), NewTask.parse(child.task(), now));
+    } else if (json.has("timerMillis")) {
+      Timer timer = Wire.parse("a timer", json, Timer.class);
+      return new StepRequest.Plain(
+          new StepCommand.StartTimer(timer.name(), timer.timerMillis(), timer.note()));
+    }
+    Entry entry = Wire.parse("a step without 'timerMillis' or 'task'", json, Entry.class);
+    return new StepRequest.Plain(new StepCommand.Store(entry.name(), entry.value()));
+  }
+}

@@ -1,0 +1,21 @@
+package dev.mesh.wire;
+
+import java.util.Optional;
+
+/**
+ * A peer's error: the body of an answer, or one item of a list.
+ *
+ * @param error the code, such as {@code conflict}; empty if the answer is not from a peer
+ * @param outcomeKnown only with a status from 500 on: whether the request certainly had no effect
+ * @param subject what the error is about, where a program must tell two errors of one code apart.
+ *     Peers of 0.3 do not send it
+ */
+public record Refusal(
+    String error, String message, Optional<Boolean> outcomeKnown, Optional<String> subject) {
+
+  /** The subject of a {@code not-found} whose route does not exist. */
+  public static final String ROUTE = "route";
+
+  /** The subject of a {@code forbidden} for a caller whose token has another name. */
+  public static final String NAME = "name";
+}

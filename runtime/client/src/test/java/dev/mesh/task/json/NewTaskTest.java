@@ -1,0 +1,118 @@
+package dev.mesh.task.json;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.task.Task;
+import dev.mesh.wire.WireException;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class NewTaskTest {
+
+  private static ObjectNode json(String fields) throws IOException {
+    return (ObjectNode) new ObjectMapper().readTree("{" + fields.replace('\'', '"') + "}");
+  }
+
+  private static String refusal(ObjectNode task) {
+    ForeignFields.removeOwn(task.put("kind", "echo"));
+    return assertThrows(
+            WireException.class, () -> NewTask.parse(task, Instant.EPOCH), task::toString)
+        .getMessage();
+  }
+
+  @Test
+  void hasTheFormOfTheManual() throws IOException {
+    String parent = "00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01";
+    Task task =
+        Task.of("all")
+            .id("t")
+            .payload("hi")
+            .capabilities(List.of("gpu"))
+            .placement(Task.Placement.HASH)
+            .agree(3, 2)
+            .priority(-3)
+            .retries(2)
+            .notBefore(Instant.EPOCH)
+            .deadline(Instant.ofEpochSecond(9))
+            .timeout(Duration.ofSeconds(2))
+            .backoff(Duration.ofMillis(5), Duration.ofDays(1))
+            .afterAny("a")
+            .limit("key", 2, Duration.ofSeconds(1))
+            .group("g")
+            .notifyUrl(URI.create("https://example.org"))
+            .traceparent(parent, "a=b");
+    ObjectNode json =
+        json(
+            """
+            'id':'t','kind':'all','payloadBase64':'aGk=','capabilities':['gpu'],'placement':'hash',
+            'agree':{'of':3,'matching':2},'priority':-3,'retries':2,'notBefore':'1970-01-01T00:00:00Z',
+            'deadline':'1970-01-01T00:00:09Z','timeout':'PT2S','backoff':{'first':'PT0.005S','longest':'PT24H'},
+            'afterAny':['a'],'limit':{'key':'key','max':2,'per':'PT1S'},'group':'g',
+            'notify':'https://example.org','traceparent':'%s','tracestate':'a=b'"""
+                .formatted(parent));
+    assertEquals(json, NewTask.write(task));
+    assertEquals(task, NewTask.parse(json, Instant.now()));
+    assertEquals(json("'kind':'echo'"), NewTask.writeWithoutId(Task.of("echo")));
+  }
+
+  @Test
+  void namesTheRightFieldForARequest() throws IOException {
+    Map<String, String> names =
+        Map.of(
+            "'notBefore'",
+                "delay delayMs delay_seconds runAt run_at RUN-AT startAt scheduledAt eta countdown executeAfter not_before",
+            "'after'", "dependsOn depends_on dependencies needs waitFor",
+            "'deadline'", "ttl expiresAt expires_in",
+            "'timeout'", "timeoutMs timeout_seconds timeLimit",
+            "'retries'", "maxRetries max_attempts attempts retry retryCount",
+            "'backoff'", "retryDelay backoffMs",
+            "'limit'", "concurrency rateLimit",
+            "'notify'", "callbackUrl webhook notifyUrl",
+            "'id'", "idempotencyKey dedupe_id",
+            "a schedule", "cron every repeat");
+    for (Map.Entry<String, String> right : names.entrySet()) {
+      for (String name : right.getValue().split(" ")) {
+        String message = refusal(json("'%s':5".formatted(name)));
+        assertTrue(
+            message.contains("no field '" + name + "'") && message.contains(right.getKey()),
+            message);
+      }
+    }
+  }
+
+  @Test
+  void ignoresFieldsThatAskForNothing() throws IOException {
+    ObjectNode task =
+        json(
+            "'kind':'echo','comment':'x','createdAt':'now','items':[1],'delay':0,'runAt':null,'dependsOn':[]");
+    assertTrue(ForeignFields.removeOwn(task).orElseThrow().contains("'comment', 'createdAt'"));
+    assertEquals(json("'kind':'echo'"), task);
+  }
+
+  @Test
+  void explainsAWrongForm() throws IOException {
+    Map<String, String> messages =
+        Map.of(
+            "'limit':{'key':'a'}", "'limit' has no 'max'; add it",
+            "'limit':{'key':'a','mx':1}", "a limit has no field 'mx'; did you mean 'max'?",
+            "'limit':3",
+                "'limit' must be an object like {\"key\":\"github\",\"max\":10,\"per\":\"1s\"}, not 3",
+            "'agree':{'of':3}",
+                "'agree' must be an object like {\"of\":3,\"matching\":2}, not {\"of\":3}",
+            "'placement':'x'", "'placement' must be auction, hash or capability, not \"x\"",
+            "'after':'a'", "'after' must be an array of strings, not \"a\"",
+            "'priority':1.5", "'priority' must be a whole number, not 1.5");
+    for (Map.Entry<String, String> it : messages.entrySet()) {
+      assertEquals(it.getValue(), refusal(json(it.getKey())));
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package dev.mesh.http.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Trace;
+import dev.mesh.task.Task;
+import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.json.ForeignFields;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.JsonFields;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A task that has arrived over HTTP or MCP.
+ *
+ * @param isPayloadJson whether the payload came as a JSON value, and not as a text or as bytes
+ * @param warning names the {@link ForeignFields} that were ignored
+ */
+public record Submission(Task task, boolean isPayloadJson, Optional<String> warning) {
+
+  /** Reads numbers as release 0.2 did: each fraction becomes a {@code double}. */
+  private static final ObjectMapper ROUNDING = new ObjectMapper();
+
+  /** Parses a task. Its durations count from {@code now}. */
+  public static Submission parse(byte[] json, Instant now) {
+    return parse(object(json), now);
+  }
+
+  /** Parses a task, and removes the client's own fields from {@code json}. */
+  public static Submission parse(ObjectNode json, Instant now) {
+    Optional<String> warning = ForeignFields.removeOwn(json);
+    JsonNode payload = json.path("payload");
+    return new Submission(
+        NewTask.parse(json, now), payload.isContainerNode() || payload.isNumber(), warning);
+  }
+
+  /** Reads the JSON of a task without checking its fields. */
+  public static ObjectNode object(byte[] json) {
+    if (Json.readTree(json) instanceof ObjectNode object) {
+      return object;
+    }
+    throw Problem.invalid("a task is a JSON object like {\"kind\":\"echo\"}");
+  }
+
+  /**
+   * Copies a request's trace headers to the task, unless the task names its own trace. Ignores an
+   * invalid header, as W3C Trace Context requires.
+   *
+   * @param tracestate the values of all such headers, joined by commas
+   */
+  public Submission traced(String traceparent, String tracestate) {
+    return task.metadata().traceparent().isEmpty() && Task.isTraceparent(traceparent)
+        ? new Submission(
+            task.traceparent(traceparent, Trace.fitState(tracestate)), isPayloadJson, warning)
+        : this;
+  }
+
+  public CompletionStage<Tasks.Submitted> enqueue(Tasks tasks) {
+    return tasks.enqueue(task).exceptionallyCompose(failure -> repeatRounded(tasks, failure));
+  }
+
+  /**
+   * Gives a refused task a second chance. Release 0.2 has stored 19.90 as 19.9, so the other task
+   * under this id may be the same submission. The ledger then compares all fields once more.
+   */
+  public CompletionStage<Tasks.Submitted> repeatRounded(Tasks tasks, Throwable refusal) {
+    boolean isConflict = Problem.of(refusal).status() == TasksException.Code.CONFLICT.httpStatus();
+    Bytes payload = isConflict && isPayloadJson ? rounded() : task.payload();
+    return payload.equals(task.payload())
+        ? CompletableFuture.failedStage(refusal)
+        : tasks.enqueue(task.payload(payload));
+  }
+
+  private Bytes rounded() {
+    try {
+      return Bytes.wrap(JsonFields.compact(ROUNDING.readTree(task.payload().toArray())));
+    } catch (IOException e) {
+      throw new UncheckedIOException("the payload was written from a tree", e);
+    }
+  }
+
+  /** Adds the warning to the answer, if there is one. */
+  public ObjectNode warnIn(ObjectNode answer) {
+    warning.ifPresent(text -> answer.put("warning", text));
+    return answer;
+  }
+}
