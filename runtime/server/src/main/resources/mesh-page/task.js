@@ -61,12 +61,11 @@ function summary(it) {
 }
 
 function actions(it) {
-  const awaited = /the signal '([^']+)'/.exec(it.why ?? '')?.[1];
   const send = async ({ name, value }) => await signal(it.id, name, value) && `The signal ${name} was sent.`;
   return el('div.row.spread',
     isOpen(it) && form('Cancel', async () => confirm(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
     isOpen(it) && form('Send signal', send,
-      field('Signal', { name: 'name', value: awaited, required: true }),
+      field('Signal', { name: 'name', value: it.awaitedSignals?.[0], required: true }),
       field('Value', { name: 'value', placeholder: 'text or JSON' })),
     it.status === 'failed' && form('Run again', async () => await retry(it.id) && ''));
 }

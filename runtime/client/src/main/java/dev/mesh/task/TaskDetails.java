@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param isPermanentFailure whether the task has failed, and its handler has said that a retry
  *     cannot help; see {@link PermanentFailure}
  * @param awaitedBy the ids of the first 100 tasks that still wait for this one; empty in listings
+ * @param awaitedSignals the names of the signals that the handler waits for
  */
 @Wire.Sparse
 public record TaskDetails(
@@ -25,11 +26,13 @@ public record TaskDetails(
     Optional<Bytes> payload,
     @Wire.Name("permanent") boolean isPermanentFailure,
     List<String> awaitedBy,
-    @Wire.Flat TaskMetadata metadata) {
+    @Wire.Flat TaskMetadata metadata,
+    List<String> awaitedSignals) {
 
   public TaskDetails {
     after = List.copyOf(after);
     awaitedBy = List.copyOf(awaitedBy);
+    awaitedSignals = List.copyOf(awaitedSignals);
   }
 
   /** Creates the details of a task without metadata. */
@@ -41,7 +44,16 @@ public record TaskDetails(
       Optional<Bytes> payload,
       boolean isPermanentFailure,
       List<String> awaitedBy) {
-    this(view, times, group, after, payload, isPermanentFailure, awaitedBy, TaskMetadata.NONE);
+    this(
+        view,
+        times,
+        group,
+        after,
+        payload,
+        isPermanentFailure,
+        awaitedBy,
+        TaskMetadata.NONE,
+        List.of());
   }
 
   /**

@@ -89,7 +89,16 @@ public final class TaskViews {
         payload,
         isPermanent,
         awaitedBy,
-        TaskContents.metadataOf(record.content()));
+        TaskContents.metadataOf(record.content()),
+        awaitedSignals(record));
+  }
+
+  private static List<String> awaitedSignals(TaskRecord task) {
+    return task.steps().unfinishedWait().filter(any -> task.end().isEmpty()).stream()
+        .flatMap(wait -> wait.entries().stream())
+        .filter(entry -> entry.startsWith(StepNames.SIGNAL))
+        .map(StepNames::signalOf)
+        .toList();
   }
 
   /** Converts a time of the ledger, which writes "never" as 0 or as the highest number. */
