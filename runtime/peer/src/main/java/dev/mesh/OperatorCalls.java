@@ -74,28 +74,23 @@ final class OperatorCalls {
   }
 
   CompletionStage<Void> leave(PeerId id) {
-    long deadlineNanos = System.nanoTime() + LEAVE_TIMEOUT.toNanos();
-    return call(() -> operator.leave(id).thenCompose(recorded -> awaitLeft(id, deadlineNanos)));
+    return call(() -> operator.leave(id).thenCompose(begun -> awaitLeft(id)));
   }
 
-  private CompletionStage<Void> awaitLeft(PeerId id, long deadlineNanos) {
-    OpenCalls.Call<Void> left = calls.open(OperatorCalls::unanswered);
-    checkLeft(id, deadlineNanos, left);
-    return left;
-  }
-
-  private void checkLeft(PeerId id, long deadlineNanos, OpenCalls.Call<Void> left) {
-    if (!peer.state().registry().contains(id)) {
-      left.complete(null);
-    } else if (System.nanoTime() - deadlineNanos < 0) {
-      calls.runAfter(CHECK_INTERVAL, () -> checkLeft(id, deadlineNanos, left));
-    } else {
-      left.completeExceptionally(
-          new OperatorException(
-              Reason.OUTCOME_UNKNOWN,
-              "%s is still leaving after %d minutes; Mesh.status() says what it waits for"
-                  .formatted(id, LEAVE_TIMEOUT.toMinutes())));
-    }
+  private CompletionStage<Void> awaitLeft(PeerId id) {
+    return calls
+        .repeat(CHECK_INTERVAL)
+        .within(LEAVE_TIMEOUT)
+        .until(() -> !peer.state().registry().contains(id))
+        .thenAccept(
+            hasLeft -> {
+              if (!hasLeft) {
+                throw new OperatorException(
+                    Reason.OUTCOME_UNKNOWN,
+                    "%s has not left within %d minutes, or this peer has stopped; Mesh.status() says what it waits for"
+                        .formatted(id, LEAVE_TIMEOUT.toMinutes()));
+              }
+            });
   }
 
   CompletionStage<DataLoss> forget(Set<PeerId> lost) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.Mesh;
+import dev.mesh.client.Release;
 import dev.mesh.multijvm.support.Browser;
 import dev.mesh.testkit.TestClient;
 import java.io.IOException;
@@ -21,6 +22,7 @@ final class OverviewViews extends Views {
   void check() throws IOException {
     client.submit(TestClient.task("overview-1", KIND, ""));
     look("?prefix=" + KIND, "overview", "Peers up", KIND, "nobody", "no runs");
+    browser.awaitText(Release.describe());
     pauseAndResume();
     workFromOutside();
 

@@ -11,11 +11,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.alerts.AlertRules;
 import dev.mesh.client.ClientException;
+import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
+import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -28,6 +31,7 @@ import java.time.LocalDate;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -150,5 +154,15 @@ abstract class ReleasedCases extends RemoteFixture {
     TaskView unfit = mesh.task(mesh.submit(Task.of("echo").capabilities(List.of("gpu:required"))));
     assertTrue(unfit.why().orElseThrow().startsWith("no peer with a handler"));
     assertEquals(Optional.of("no-capability"), unfit.whyCode());
+  }
+
+  /** Release 0.3 adds its address to quoted commands, and finds a stall's alert by its words. */
+  @Test
+  void keepsTheOperatorsSentencesThatReleasedClientsRead() {
+    RemoteOperator operator = new RemoteOperator(mesh.client());
+    assertHas("'mesh upgrade --release'", operator.holdLevel(true).value().message());
+    operator.holdLevel(false);
+    Finding stall = new Finding("ledger 0 stands still", "wait");
+    assertEquals(stall.what(), AlertRules.ofLedgers(Map.of(0, stall)).listed().get(0).what());
   }
 }

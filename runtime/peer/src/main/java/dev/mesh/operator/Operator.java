@@ -191,21 +191,27 @@ public class Operator {
   public CompletionStage<Done.GroupChange> add(String group, String peer) {
     PeerId added = registered(GroupOperations.peerOf(peer));
     GroupId id = raft().groupOf(group);
-    return raft().add(id, added).thenApply(outcome -> Outcomes.changed(id, added, outcome, ""));
+    return raft()
+        .changes()
+        .add(id, added)
+        .thenApply(outcome -> Outcomes.changed(id, added, outcome, ""));
   }
 
   /** Removes a voter or learner from a group. */
   public CompletionStage<Done.GroupChange> remove(String group, String peer) {
     PeerId gone = GroupOperations.peerOf(peer);
     GroupId id = raft().groupOf(group);
-    return raft().remove(id, gone).thenApply(outcome -> Outcomes.changed(id, gone, outcome, ""));
+    return raft()
+        .changes()
+        .remove(id, gone)
+        .thenApply(outcome -> Outcomes.changed(id, gone, outcome, ""));
   }
 
   /** Makes a voter the leader of a group, and then pins the group to that voter. */
   public CompletionStage<Done.GroupChange> transfer(String group, String peer) {
     PeerId to = GroupOperations.peerOf(peer);
     GroupId id = raft().groupOf(group);
-    return raft().moveLeader(id, to).thenCompose(outcome -> pin(id, to, outcome));
+    return raft().changes().transfer(id, to).thenCompose(outcome -> pin(id, to, outcome));
   }
 
   private CompletionStage<Done.GroupChange> pin(GroupId group, PeerId to, Outcome moved) {

@@ -73,7 +73,8 @@ record Rewiring(ActorSystem<?> system, GroupOperations groups) {
 
   private CompletionStage<String> move(GroupOverview group, PeerId to) {
     return groups
-        .moveLeader(group.group(), to)
+        .changes()
+        .transfer(group.group(), to)
         .handle(
             (done, failure) ->
                 failure == null

@@ -67,9 +67,7 @@ final class FailureRoutes {
   }
 
   private static ObjectNode json(GroupRetry.Outcome outcome, long until) {
-    ObjectNode json =
-        JsonResponses.object().put("retried", outcome.retried()).put("refused", outcome.refused());
-    outcome.refusal().ifPresent(why -> json.put("refusal", why));
+    ObjectNode json = Wire.write(outcome);
     outcome.next().ifPresent(place -> json.put("next", until + "~" + place));
     return json;
   }

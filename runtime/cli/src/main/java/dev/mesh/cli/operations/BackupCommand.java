@@ -4,11 +4,11 @@ import dev.mesh.backup.BackupFolder;
 import dev.mesh.backup.Backups;
 import dev.mesh.backup.Manifest;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.protocols.Plural;
+import dev.mesh.wire.Wire;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,6 +44,8 @@ public final class BackupCommand implements Callable<Integer> {
       description = "Back up only these pBFT groups, or 'none'. Default: all.")
   private List<String> pbftGroups = new ArrayList<>();
 
+  private record Summary(String backup, int groups, long copiedBytes, long reusedBytes) {}
+
   @Override
   public Integer call() throws IOException {
     RemoteOperator peer =
@@ -70,12 +72,9 @@ public final class BackupCommand implements Callable<Integer> {
 
   private void print(BackupFolder.Saved saved) {
     mesh.print(
-        Console.MAPPER
-            .createObjectNode()
-            .put("backup", saved.path().toString())
-            .put("groups", saved.groups())
-            .put("copiedBytes", saved.copiedBytes())
-            .put("reusedBytes", saved.reusedBytes()),
+        Wire.write(
+            new Summary(
+                saved.path().toString(), saved.groups(), saved.copiedBytes(), saved.reusedBytes())),
         String.format(
             Locale.ROOT,
             "%s: %s; %.1f MiB copied, %.1f MiB reused",

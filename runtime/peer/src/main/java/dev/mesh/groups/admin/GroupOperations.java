@@ -58,19 +58,8 @@ public final class GroupOperations {
     return inspector.inspect(directory.get());
   }
 
-  /** Makes a registered peer a voter of a group. */
-  public CompletionStage<Outcome> add(GroupId group, PeerId peer) {
-    return changes.add(group, peer);
-  }
-
-  /** Removes a member from a group. */
-  public CompletionStage<Outcome> remove(GroupId group, PeerId peer) {
-    return changes.remove(group, peer);
-  }
-
-  /** Makes a voter the group's leader, until the {@link ReplicaBalancer} chooses another. */
-  public CompletionStage<Outcome> moveLeader(GroupId group, PeerId peer) {
-    return changes.transfer(group, peer);
+  public MembershipChanges changes() {
+    return changes;
   }
 
   /**

@@ -23,7 +23,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * learner before it becomes a voter (Ongaro's Raft thesis, §4.2.1). A stage may fail with {@link
  * GroupChangeException}, or with any other failure of {@link GroupAdmin}. Thread-safe.
  */
-final class MembershipChanges {
+public final class MembershipChanges {
   /**
    * How long a new member may take to catch up. Shorter than the time that clients wait for an
    * answer.
@@ -60,7 +60,7 @@ final class MembershipChanges {
   }
 
   /** Makes a peer a voter. If it does not catch up in time, it remains a learner. */
-  CompletionStage<Outcome> add(GroupId group, PeerId peer) {
+  public CompletionStage<Outcome> add(GroupId group, PeerId peer) {
     return stableStatus(group)
         .thenCompose(
             status -> {
@@ -97,7 +97,7 @@ final class MembershipChanges {
     return completed(Outcome.LEARNER);
   }
 
-  CompletionStage<Outcome> remove(GroupId group, PeerId peer) {
+  public CompletionStage<Outcome> remove(GroupId group, PeerId peer) {
     return stableStatus(group)
         .thenCompose(
             status -> {
@@ -117,7 +117,7 @@ final class MembershipChanges {
   }
 
   /** Makes a voter the leader. Tries once more if another transfer or an election was faster. */
-  CompletionStage<Outcome> transfer(GroupId group, PeerId peer) {
+  public CompletionStage<Outcome> transfer(GroupId group, PeerId peer) {
     return admin
         .status(group)
         .thenCompose(
