@@ -3,7 +3,6 @@ package dev.mesh.cli;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.groups.RaftPayloadDecoder;
 import dev.mesh.persistence.raftlog.GroupInspection;
 import dev.mesh.persistence.raftlog.LogInspector;
@@ -37,8 +36,8 @@ final class LogText {
   static List<String> lines(ObjectNode folder) {
     return List.of(
         "folder  " + folder.path("folder").asText(),
-        "peer    " + TaskText.orDash(folder.path("peer")),
-        "mesh    " + TaskText.orDash(folder.path("mesh")),
+        "peer    " + folder.path("peer").asText("-"),
+        "mesh    " + folder.path("mesh").asText("-"),
         "");
   }
 

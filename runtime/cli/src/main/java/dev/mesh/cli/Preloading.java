@@ -1,9 +1,9 @@
 package dev.mesh.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.body.Json;
+import dev.mesh.wire.JsonFields;
 
 /**
  * Initializes slow libraries on a second thread, so that they are ready when a starting peer needs
@@ -22,7 +22,7 @@ final class Preloading {
   private static void load() {
     try {
       ConfigFactory.defaultReference();
-      Json.bytes(JsonNodeFactory.instance.objectNode());
+      JsonFields.compact(Json.readTree(new byte[] {'0'}));
     } catch (ConfigException e) {
       // the peer hits the same error later, and reports it
     }

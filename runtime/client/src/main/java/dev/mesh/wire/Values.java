@@ -99,16 +99,18 @@ final class Values {
   /** Reads a field of an object; empty if the field is absent or null. */
   static Optional<?> read(JsonNode object, String name, Type type, boolean isStrict) {
     Class<?> raw = rawOf(type);
-    if (type == String.class && !isStrict) {
+    if (!object.hasNonNull(name)) {
+      return Optional.empty();
+    } else if (type == String.class && !isStrict) {
       return JsonFields.string(object, name);
     } else if (SCALARS.containsKey(type)) {
       return SCALARS.get(type).reader().apply(object, name);
     } else if (raw.isEnum()) {
       return JsonFields.text(object, name).map(it -> constant(name, it, raw));
     } else if (raw == List.class || raw == Set.class) {
-      return JsonFields.find(object, name)
-          .map(any -> list(object, name, elementOf(type), isStrict))
-          .map(it -> raw == List.class ? it : Collections.unmodifiableSet(new LinkedHashSet<>(it)));
+      List<?> all = list(object, name, elementOf(type), isStrict);
+      return Optional.of(
+          raw == List.class ? all : Collections.unmodifiableSet(new LinkedHashSet<>(all)));
     }
     Wire.Described described = raw.getAnnotation(Wire.Described.class);
     String wanted = described == null ? "an object" : "an object like " + described.like();
@@ -178,10 +180,10 @@ final class Values {
     } else if (scalar != null || raw.isEnum()) {
       throw new WireException("'%s' is missing; add it".formatted(name));
     }
-    ObjectNode empty = NODES.objectNode();
-    empty.set(
-        name, Collection.class.isAssignableFrom(raw) ? NODES.arrayNode() : NODES.objectNode());
-    return read(empty, name, type, false).orElseThrow();
+    if (raw == List.class || raw == Set.class) {
+      return raw == List.class ? List.of() : Set.of();
+    }
+    return read(NODES.objectNode().set(name, NODES.objectNode()), name, type, false).orElseThrow();
   }
 
   /** Returns the last type argument, such as the values' type of a map. */

@@ -2,7 +2,6 @@ package dev.mesh.http;
 
 import dev.mesh.client.RemoteMemory;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.MemoryForms;
@@ -17,6 +16,7 @@ import dev.mesh.memory.MismatchException;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.persistence.Failures;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.MemoryJson;
 import dev.mesh.wire.Wire;
 import java.util.List;
@@ -189,7 +189,7 @@ final class MemoryRoutes {
     WriteOptions how =
         new WriteOptions(
             expected(call),
-            call.parameter("ttl").map(text -> Json.duration("ttl", text)),
+            call.parameter("ttl").map(text -> JsonFields.duration("ttl", text)),
             call.parameter("session"));
     Optional<Long> delta = call.number("add", Long.MIN_VALUE, Long.MAX_VALUE);
     if (delta.isPresent()) {

@@ -3,7 +3,6 @@ package dev.mesh.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
@@ -16,6 +15,7 @@ import dev.mesh.metrics.Report;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskCounts;
+import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -78,7 +78,7 @@ final class MetricRoutes implements AutoCloseable {
 
   private CompletionStage<Report> report(Call call) {
     String text = call.parameter("timeframe").orElse("24h");
-    Duration timeframe = Json.duration("timeframe", text);
+    Duration timeframe = JsonFields.duration("timeframe", text);
     if (timeframe.compareTo(History.LONGEST) > 0) {
       throw Problem.invalid(
           "the timeframe %.100s is longer than a peer keeps its metrics; ask for up to 30d"

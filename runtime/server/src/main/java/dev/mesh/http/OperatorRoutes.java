@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.operator.Operator;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
@@ -99,7 +99,7 @@ final class OperatorRoutes {
       return false;
     }
     JsonNode json = call.json();
-    Json.refuseUnknownFields("a drain", json, Set.of("undo"));
+    JsonFields.refuseUnknown("a drain", json, Set.of("undo"));
     if (!json.isObject() || (!json.isEmpty() && !json.path("undo").isBoolean())) {
       throw Problem.invalid("the body must be {\"undo\":true}, or empty to drain the peer");
     }
@@ -108,7 +108,7 @@ final class OperatorRoutes {
 
   private CompletionStage<Response> changeMembers(Call call) {
     JsonNode body = call.json();
-    Json.refuseUnknownFields("a change of members", body, Set.of("add", "remove"));
+    JsonFields.refuseUnknown("a change of members", body, Set.of("add", "remove"));
     boolean adds = body.has("add");
     if (adds == body.has("remove")) {
       throw wrongBody("{\"add\":\"PEER\"} or {\"remove\":\"PEER\"}");
@@ -120,7 +120,7 @@ final class OperatorRoutes {
 
   private CompletionStage<Response> transfer(Call call) {
     JsonNode body = call.json();
-    Json.refuseUnknownFields("a transfer", body, Set.of("to"));
+    JsonFields.refuseUnknown("a transfer", body, Set.of("to"));
     String peer = peer(body, "to");
     return answer(it -> it.transfer(call.path("group"), peer));
   }
@@ -138,7 +138,7 @@ final class OperatorRoutes {
 
   private CompletionStage<Response> prefer(Call call) {
     JsonNode body = call.json();
-    Json.refuseUnknownFields("a preferred zone", body, Set.of("zone"));
+    JsonFields.refuseUnknown("a preferred zone", body, Set.of("zone"));
     String zone = body.path("zone").textValue();
     if (zone == null || zone.isEmpty() || zone.length() > MAX_ZONE_LENGTH) {
       throw Problem.invalid(

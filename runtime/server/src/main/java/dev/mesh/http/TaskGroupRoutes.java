@@ -60,7 +60,7 @@ final class TaskGroupRoutes {
 
   private CompletionStage<Response> begin(Call call) {
     tasks(); // refuses the call while the peer starts
-    return mesh.jobs().begin(Task.checkGroup(call.path("name"))).thenApply(JsonResponses::ok);
+    return mesh.beginJob(Task.checkGroup(call.path("name"))).thenApply(JsonResponses::ok);
   }
 
   /**
@@ -78,7 +78,7 @@ final class TaskGroupRoutes {
               }
               return JsonResponses.object();
             })
-        .thenCompose(counts -> mesh.jobs().end(name, counts));
+        .thenCompose(counts -> mesh.endJob(name, counts));
   }
 
   private static CompletionStage<Response> count(CompletionStage<TaskGroup> group) {

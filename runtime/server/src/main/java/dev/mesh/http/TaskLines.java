@@ -15,6 +15,7 @@ import dev.mesh.persistence.Errors;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -308,7 +309,7 @@ final class TaskLines implements Exchange.BodyReader {
   }
 
   private static byte[] line(ObjectNode answer) {
-    byte[] json = Json.bytes(answer);
+    byte[] json = JsonFields.compact(answer);
     byte[] line = Arrays.copyOf(json, json.length + 1);
     line[json.length] = '\n';
     return line;

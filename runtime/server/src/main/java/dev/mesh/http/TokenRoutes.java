@@ -6,13 +6,13 @@ import dev.mesh.client.operator.Token;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route;
 import dev.mesh.memory.Consistency;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,9 +37,10 @@ final class TokenRoutes {
   }
 
   private CompletionStage<Response> add(JsonNode json) {
-    Json.refuseUnknownFields("a token", json, Set.of("name", "role"));
+    JsonFields.refuseUnknown("a token", json, Set.of("name", "role"));
     String name =
-        JsonFields.text(json, "name").orElseThrow(() -> Problem.missing("name", "\"reviewer\""));
+        JsonFields.text(json, "name")
+            .orElseThrow(() -> WireException.missing("name", "\"reviewer\""));
     Role role = JsonFields.text(json, "role").map(Role::parse).orElse(Role.WORK);
     return tokens
         .add(name, role)

@@ -27,6 +27,7 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -129,7 +130,9 @@ final class WorkRoutes {
 
   private Claim claim(Caller caller, Claiming.Request request) {
     return new Claim(
-        caller.actingAs(request.worker()).orElseThrow(() -> Problem.missing("worker", "\"a1\"")),
+        caller
+            .actingAs(request.worker())
+            .orElseThrow(() -> WireException.missing("worker", "\"a1\"")),
         request.kinds(),
         request.capabilities(),
         request.task(),

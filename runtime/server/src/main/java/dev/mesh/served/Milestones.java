@@ -3,7 +3,6 @@ package dev.mesh.served;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import dev.mesh.Mesh;
-import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Writes a record to the shared memory when this peer starts, and when a job begins or ends. Also
  * runs the operator's {@link Hook}s for these events. Thread-safe.
  */
-final class Milestones implements JobApi {
+final class Milestones {
   private static final Logger LOG = LoggerFactory.getLogger(Milestones.class);
   private static final String NAMESPACE = "mesh";
   private static final String NETWORK = "mesh:network:";
@@ -84,7 +83,7 @@ final class Milestones implements JobApi {
 
   private static CompletionStage<Void> recordSettings(Mesh peer, ObjectNode json, int triesLeft) {
     return peer.memory(NAMESPACE)
-        .put("mesh:settings:" + peer.self(), Json.bytes(json))
+        .put("mesh:settings:" + peer.self(), JsonFields.compact(json))
         .thenAccept(version -> {})
         .exceptionallyCompose(
             failure -> {
@@ -101,15 +100,13 @@ final class Milestones implements JobApi {
             });
   }
 
-  @Override
-  public CompletionStage<ObjectNode> begin(String group) {
+  CompletionStage<ObjectNode> begin(String group) {
     ObjectNode json = newRecord().put("job", group);
     json.set("peers", Wire.write(mesh.peers()));
     return record(NETWORK + group, json, hooks.beforeJob());
   }
 
-  @Override
-  public CompletionStage<ObjectNode> end(String group, ObjectNode counts) {
+  CompletionStage<ObjectNode> end(String group, ObjectNode counts) {
     ObjectNode json = newRecord().put("job", group).set("tasks", counts);
     return memory()
         .get(NETWORK + group)
@@ -153,7 +150,7 @@ final class Milestones implements JobApi {
                             "warning",
                             "'%s' is not stored, because the shared memory is more than half full"
                                 .formatted(key)))
-                    : memory.put(key, Json.bytes(json), JOB_TTL).thenApply(version -> json))
+                    : memory.put(key, JsonFields.compact(json), JOB_TTL).thenApply(version -> json))
         .thenComposeAsync(hook::run)
         .whenComplete((done, failure) -> jobCalls.release())
         .thenApply(failure -> failure.map(why -> json.put("warning", why)).orElse(json));

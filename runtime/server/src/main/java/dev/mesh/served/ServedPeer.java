@@ -1,5 +1,6 @@
 package dev.mesh.served;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.Mesh;
 import dev.mesh.alerts.FailureReport;
 import dev.mesh.client.Release;
@@ -12,7 +13,6 @@ import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.groups.link.UnreachableLinks;
-import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Consistency;
@@ -200,8 +200,14 @@ public class ServedPeer {
     return recorder.report(timeframe);
   }
 
-  public JobApi jobs() {
-    return milestones;
+  /** Records the state of all peers at a job's beginning, runs its hook, and returns the record. */
+  public CompletionStage<ObjectNode> beginJob(String group) {
+    return milestones.begin(group);
+  }
+
+  /** Records a report with the {@code counts} of a job's tasks, runs its hook, and returns it. */
+  public CompletionStage<ObjectNode> endJob(String group, ObjectNode counts) {
+    return milestones.end(group, counts);
   }
 
   /** Returns the actor system that runs the peer's streams. */

@@ -6,7 +6,6 @@ import dev.mesh.client.operator.Health;
 import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.events.MeshEvents;
 import dev.mesh.events.PeerMode;
-import dev.mesh.http.api.JobApi;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.memory.Memory;
@@ -39,7 +38,7 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** A real HTTP server over fake tasks, memory and groups, for tests of the routes and commands. */
-public final class FakePeer extends ServedPeer implements JobApi, AutoCloseable {
+public final class FakePeer extends ServedPeer implements AutoCloseable {
 
   private final FakeTasks tasks;
   private final Map<String, FakeMemory> memories;
@@ -142,17 +141,12 @@ public final class FakePeer extends ServedPeer implements JobApi, AutoCloseable 
   }
 
   @Override
-  public JobApi jobs() {
-    return this;
-  }
-
-  @Override
-  public CompletionStage<ObjectNode> begin(String group) {
+  public CompletionStage<ObjectNode> beginJob(String group) {
     return CompletableFuture.completedStage(JsonResponses.object());
   }
 
   @Override
-  public CompletionStage<ObjectNode> end(String group, ObjectNode counts) {
+  public CompletionStage<ObjectNode> endJob(String group, ObjectNode counts) {
     return CompletableFuture.completedStage(counts);
   }
 

@@ -68,11 +68,6 @@ public final class TaskText {
         + (task.stale() ? " (may be out of date: this peer reaches no majority)" : "");
   }
 
-  public static String orDash(JsonNode value) {
-    String text = value.asText();
-    return text.isEmpty() ? "-" : text;
-  }
-
   public static String orDash(Optional<?> value) {
     return value.map(Object::toString).orElse("-");
   }

@@ -31,6 +31,7 @@ final class WaitForEnd {
     if (!task.value().status().terminal() && wait.compareTo(Duration.ZERO) > 0) {
       new UnhandledKinds(mesh.console()).check(task.value());
       task = tasks.await(id, wait.minusNanos(System.nanoTime() - start));
+      task = task.value().status().terminal() ? task : tasks.get(id); // with the payload and times
     }
     return printOutcome(mesh, task);
   }

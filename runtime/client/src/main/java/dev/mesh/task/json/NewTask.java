@@ -102,13 +102,15 @@ public record NewTask(
         }
       }
     }
-    return Wire.parse("a task", json, NewTask.class).toTask(now);
+    NewTask task = Wire.parse("a task", json, NewTask.class);
+    if (!json.hasNonNull("kind")) {
+      throw new WireException("'kind' is missing; name one, like \"echo\"");
+    }
+    return task.toTask(now);
   }
 
   private Task toTask(Instant now) {
-    if (kind.isEmpty()) {
-      throw new WireException("'kind' is missing; name one, like \"echo\"");
-    } else if (!after.isEmpty() && !afterAny.isEmpty()) {
+    if (!after.isEmpty() && !afterAny.isEmpty()) {
       throw new WireException("'after' and 'afterAny' exclude each other; send only one");
     } else if (metadata.traceparent().isEmpty() && metadata.tracestate().isPresent()) {
       throw new WireException("'tracestate' has no 'traceparent'; send both or neither");

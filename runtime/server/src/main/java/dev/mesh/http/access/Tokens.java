@@ -13,6 +13,7 @@ import dev.mesh.memory.MismatchException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.wire.JsonFields;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -102,7 +103,7 @@ public final class Tokens {
             .put("hash", hash(token))
             .put("created", mesh.now().truncatedTo(ChronoUnit.SECONDS).toString());
     return memory()
-        .compareAndSet(name, Memory.ABSENT, Json.bytes(stored))
+        .compareAndSet(name, Memory.ABSENT, JsonFields.compact(stored))
         .thenApply(version -> token)
         .exceptionally(
             failure -> {

@@ -48,11 +48,6 @@ public final class Problem extends RuntimeException {
     return new Problem(403, "forbidden", message);
   }
 
-  /** Returns the error for a JSON object that lacks a field. */
-  public static Problem missing(String field, String example) {
-    return invalid("'%s' is missing; add it, like \"%s\": %s".formatted(field, field, example));
-  }
-
   /** Returns the error for a request that needs the mesh while the peer is still starting. */
   public static Problem starting(Health health) {
     return new Problem(

@@ -5,10 +5,8 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ExactJson;
 import dev.mesh.http.api.Problem;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.wire.JsonFields;
 import java.io.IOException;
@@ -18,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads and writes JSON and query parameters for all routes. Invalid input throws a {@link Problem}
- * that names the value and the remedy.
+ * Reads JSON and query parameters for all routes. Invalid input throws a {@link Problem} that names
+ * the value and the remedy.
  */
 public final class Json {
   static final ObjectMapper MAPPER =
@@ -41,10 +39,6 @@ public final class Json {
 
   private Json() {}
 
-  public static byte[] bytes(JsonNode json) {
-    return JsonFields.compact(json);
-  }
-
   public static JsonNode readTree(byte[] json) {
     try {
       return MAPPER.readTree(json);
@@ -57,11 +51,6 @@ public final class Json {
     } catch (IOException e) {
       throw Problem.invalid("this is not JSON in UTF-8");
     }
-  }
-
-  /** Refuses unknown fields, because a misspelt field would otherwise be ignored. */
-  public static void refuseUnknownFields(String what, JsonNode object, Set<String> known) {
-    JsonFields.refuseUnknown(what, object, known);
   }
 
   /** Refuses unknown query parameters, because a misspelt one would otherwise be ignored. */
@@ -77,18 +66,10 @@ public final class Json {
     }
   }
 
-  public static Duration duration(String name, String text) {
-    return JsonFields.duration(name, text);
-  }
-
   /** Returns how long a long-polling request may wait: {@code text}, at most {@code max}. */
   public static Optional<Duration> waitOf(Optional<String> text, Duration max) {
-    return text.map(it -> duration("wait", it)).map(wait -> wait.compareTo(max) < 0 ? wait : max);
-  }
-
-  /** Writes bytes as text if they are UTF-8, else as base64 in the field {@code <name>Base64}. */
-  public static void putBytes(ObjectNode json, String name, Bytes value) {
-    JsonFields.putBytes(json, name, value);
+    return text.map(it -> JsonFields.duration("wait", it))
+        .map(wait -> wait.compareTo(max) < 0 ? wait : max);
   }
 
   /** Estimates the memory that the parsed form of {@code json} takes, without parsing it. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.wire.JsonFields;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +26,7 @@ public final class JsonResponses {
   }
 
   public static Response json(int status, JsonNode json) {
-    return Response.of(status, TYPE, Bytes.wrap(Json.bytes(json)));
+    return Response.of(status, TYPE, Bytes.wrap(JsonFields.compact(json)));
   }
 
   /**

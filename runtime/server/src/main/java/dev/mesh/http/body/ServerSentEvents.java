@@ -3,6 +3,7 @@ package dev.mesh.http.body;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.wire.JsonFields;
 import java.io.ByteArrayOutputStream;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -43,7 +44,7 @@ public final class ServerSentEvents {
    */
   public static byte[] event(String name, Optional<String> id, JsonNode data) {
     String head = "event: " + name + "\n" + id.map(it -> "id: " + it + "\n").orElse("") + "data: ";
-    byte[] json = Json.bytes(data);
+    byte[] json = JsonFields.compact(data);
     var event = new ByteArrayOutputStream(head.length() + json.length + END_OF_EVENT.length);
     event.writeBytes(head.getBytes(UTF_8));
     event.writeBytes(json);

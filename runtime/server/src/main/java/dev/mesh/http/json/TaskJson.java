@@ -11,6 +11,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.json.Answers;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -36,7 +37,7 @@ public final class TaskJson {
 
   /** Writes a task of a list, which has no payload and no history. */
   public static ObjectNode writeListed(TaskDetails task) {
-    return write(task.view(), task).without("history");
+    return write(task.view(), task).without(List.of("history", "payload", "awaitedBy"));
   }
 
   /** Writes the state of a task, with its result and history. */

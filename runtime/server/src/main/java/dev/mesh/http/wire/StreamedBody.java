@@ -1,11 +1,11 @@
 package dev.mesh.http.wire;
 
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Outlet;
 import dev.mesh.http.body.Response;
 import dev.mesh.persistence.Errors;
+import dev.mesh.wire.JsonFields;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
@@ -32,7 +32,7 @@ final class StreamedBody implements Outlet {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   private volatile Optional<byte[]> keepAlive = Optional.empty();
-  private volatile Function<Problem, byte[]> failureFormat = it -> Json.bytes(it.json());
+  private volatile Function<Problem, byte[]> failureFormat = it -> JsonFields.compact(it.json());
 
   /** When the client last took or sent bytes. Used only on the event loop. */
   private long progressNanos = System.nanoTime();

@@ -6,6 +6,7 @@ import dev.mesh.http.body.Json;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmKeys;
+import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +42,7 @@ public record Agent(
     }
     Duration lease =
         query.containsKey("lease")
-            ? Json.duration("lease", query.get("lease"))
+            ? JsonFields.duration("lease", query.get("lease"))
             : Locks.LONGEST_TIMEOUT;
     if (lease.compareTo(Locks.SHORTEST_TIMEOUT) < 0 || lease.compareTo(Locks.LONGEST_TIMEOUT) > 0) {
       throw Problem.invalid("lease=%s is not in 2s to 10m".formatted(query.get("lease")));

@@ -3,7 +3,6 @@ package dev.mesh.mcp.tools;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.RemoteMemory;
 import dev.mesh.http.access.Role;
-import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.MemoryForms;
 import dev.mesh.memory.Consistency;
@@ -12,6 +11,7 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.WriteOptions;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -57,7 +57,8 @@ final class MemoryTool {
   private static CompletionStage<ObjectNode> store(ToolCall call, Memory memory) {
     call.agent.caller().checkRole(Role.WORK);
     Bytes value =
-        call.content("value").orElseThrow(() -> Problem.missing("value", "\"any text or JSON\""));
+        call.content("value")
+            .orElseThrow(() -> WireException.missing("value", "\"any text or JSON\""));
     WriteOptions options =
         call.duration("ttl", TimeUnit.SECONDS)
             .map(WriteOptions.ALWAYS::expiringIn)

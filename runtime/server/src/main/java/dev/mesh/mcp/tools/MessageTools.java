@@ -7,6 +7,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.swarm.Mailbox;
 import dev.mesh.protocols.swarm.Roster;
+import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -34,7 +35,7 @@ final class MessageTools {
                             Character.MAX_RADIX));
     String text =
         call.content("message")
-            .orElseThrow(() -> Problem.missing("message", "\"the API has changed\""))
+            .orElseThrow(() -> WireException.missing("message", "\"the API has changed\""))
             .asUtf8();
     Mailbox.Message message = new Mailbox.Message(id, from, call.mesh.now().toEpochMilli(), text);
     boolean isBroadcast = call.texts("to").contains(ToolCall.ALL);

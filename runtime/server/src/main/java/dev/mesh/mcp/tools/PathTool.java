@@ -8,6 +8,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.protocols.swarm.Reservations;
 import dev.mesh.protocols.swarm.Reservations.Reservation;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -43,7 +44,7 @@ final class PathTool {
 
   private static List<Reservation> wanted(ToolCall call) {
     if (call.texts("paths").isEmpty()) {
-      throw Problem.missing("paths", "[\"src/api/**\"]");
+      throw WireException.missing("paths", "[\"src/api/**\"]");
     }
     Duration ttl = call.duration("ttl", TimeUnit.SECONDS).orElse(DEFAULT_TTL);
     if (ttl.toSeconds() < 1 || ttl.compareTo(MAX_TTL) > 0) {

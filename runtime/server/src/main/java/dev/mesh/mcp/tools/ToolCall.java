@@ -3,12 +3,12 @@ package dev.mesh.mcp.tools;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
-import dev.mesh.http.body.Json;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -118,7 +118,7 @@ final class ToolCall {
   }
 
   String required(String argument, String example) {
-    return text(argument).orElseThrow(() -> Problem.missing(argument, '"' + example + '"'));
+    return text(argument).orElseThrow(() -> WireException.missing(argument, '"' + example + '"'));
   }
 
   /** Reads a list of strings. A single string counts as a list. */
@@ -142,7 +142,7 @@ final class ToolCall {
     return Optional.of(
         text.matches("\\d{1,9}")
             ? Duration.of(Long.parseLong(text), unit.toChronoUnit())
-            : Json.duration(argument, text));
+            : JsonFields.duration(argument, text));
   }
 
   Duration waitTime() {
