@@ -1,7 +1,6 @@
 package dev.mesh.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.AlertText;
 import dev.mesh.cli.client.BacklogText;
@@ -53,6 +52,9 @@ import picocli.CommandLine.Option;
 final class StatusCommand implements Callable<Integer> {
   private static final Map<String, Integer> EXIT_CODES =
       Map.of(Findings.HEALTHY, ExitCode.DONE, Findings.DEGRADED, ExitCode.FAILED);
+
+  private static final List<String> NOT_COUNTED =
+      List.of("tasks   not counted: a ledger has not answered");
 
   private static final long WATCH_PAUSE_MILLIS = 2_000;
 
@@ -198,21 +200,20 @@ final class StatusCommand implements Callable<Integer> {
     console.print("leader  " + report.leader().orElse("-"));
     console.print("peers   %s up of %s".formatted(report.peersUp(), report.peers().size()));
     report.upgrade().ifPresent(it -> printUpgrade(it.value(), console));
-    status.ifPresent(it -> BacklogText.summary(tasks(it)).forEach(console::print));
+    status
+        .map(it -> it.tasks().map(BacklogText::summary).orElse(NOT_COUNTED))
+        .ifPresent(lines -> lines.forEach(console::print));
     if (!health.status().equals(Health.OK)) { // otherwise the detail is among the problems
       health.detail().ifPresent(detail -> console.print("detail  " + detail));
     }
-  }
-
-  private static JsonNode tasks(Status status) {
-    return status.tasks().map(JsonNode.class::cast).orElse(MissingNode.getInstance());
   }
 
   private static String verdict(Status status) {
     String verdict = status.findings().verdict();
     if (!verdict.equals(Findings.HEALTHY)) {
       return verdict;
-    } else if (tasks(status).at("/all/usedShare").asDouble() >= TaskCounts.Kind.NEARLY_FULL) {
+    } else if (status.tasks().map(it -> it.all().usedShare()).orElse(0.0)
+        >= TaskCounts.Kind.NEARLY_FULL) {
       return "healthy, but the backlog is nearly full";
     }
     return status.alerts().count() > 0 ? "healthy, but the work needs attention" : verdict;
@@ -239,7 +240,7 @@ final class StatusCommand implements Callable<Integer> {
     console.print(
         "safe to stop one more peer: "
             + findings.notSafeBecause().map(why -> "no, because " + why).orElse("yes"));
-    BacklogText.kinds(tasks(status)).forEach(console::print);
+    status.tasks().ifPresent(it -> BacklogText.kinds(it).forEach(console::print));
     Table shards = new Table("shards at", "ledgers", "hash", "schedules");
     findings.shards().forEach(it -> shards.row(it.peer(), it.ledgers(), it.hash(), it.schedules()));
     printUnlessEmpty(shards, console);

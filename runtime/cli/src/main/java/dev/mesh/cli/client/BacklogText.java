@@ -1,7 +1,5 @@
 package dev.mesh.cli.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.client.Reply;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
 import java.time.Duration;
@@ -16,11 +14,7 @@ public final class BacklogText {
   private BacklogText() {}
 
   /** Returns the sums over all kinds, and how long ended tasks are kept. */
-  public static List<String> summary(JsonNode tasks) {
-    if (!tasks.isObject()) {
-      return List.of("tasks   not counted: a ledger has not answered");
-    }
-    Answers.Counts counts = Reply.of(tasks, Answers.Counts.class).value();
+  public static List<String> summary(Answers.Counts counts) {
     TaskCounts.States all = counts.all().states();
     TaskCounts.Retention retention = counts.shown().retention();
     List<String> lines = new ArrayList<>();
@@ -42,8 +36,7 @@ public final class BacklogText {
   }
 
   /** Returns a table of the busiest kinds; no line at all if the mesh has no task. */
-  public static List<String> kinds(JsonNode tasks) {
-    Answers.Counts counts = Reply.of(tasks, Answers.Counts.class).value();
+  public static List<String> kinds(Answers.Counts counts) {
     if (counts.shown().kinds().isEmpty()) {
       return List.of();
     }

@@ -1,8 +1,8 @@
 package dev.mesh.client.operator;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.task.json.Answers;
 import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +19,7 @@ import java.util.TreeMap;
  */
 public record Status(
     @Wire.Flat Findings findings,
-    Optional<ObjectNode> tasks,
+    Optional<Answers.Counts> tasks,
     @Wire.Flat Alerts alerts,
     Optional<String> version,
     Optional<String> commit) {

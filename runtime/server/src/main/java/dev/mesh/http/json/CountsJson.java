@@ -17,18 +17,18 @@ public final class CountsJson {
 
   /** Writes all kinds, in alphabetical order. */
   public static ObjectNode write(TaskCounts counts) {
-    return write(counts, counts.kinds(), Optional.empty());
+    return Wire.write(of(counts, counts.kinds(), Optional.empty()));
   }
 
-  /** Writes the busiest kinds, and the number of the others. */
-  public static ObjectNode brief(TaskCounts counts) {
+  /** Returns the busiest kinds, and the number of the others. */
+  public static Answers.Counts brief(TaskCounts counts) {
     Backlog backlog = Backlog.of(counts, KINDS_IN_STATUS);
-    return write(counts, backlog.busiest(), Optional.of(backlog.others().size()));
+    return of(counts, backlog.busiest(), Optional.of(backlog.others().size()));
   }
 
-  private static ObjectNode write(TaskCounts counts, List<Kind> shown, Optional<Integer> more) {
+  private static Answers.Counts of(TaskCounts counts, List<Kind> shown, Optional<Integer> more) {
     Kind all = nameless(Backlog.sum(counts.kinds()));
-    return Wire.write(new Answers.Counts(all, new TaskCounts(shown, counts.retention()), more));
+    return new Answers.Counts(all, new TaskCounts(shown, counts.retention()), more);
   }
 
   /** Returns counts that are written without the field {@code kind}. */
