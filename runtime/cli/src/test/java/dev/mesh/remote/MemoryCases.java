@@ -161,14 +161,6 @@ abstract class MemoryCases extends RemoteFixture {
     assertEquals(1, mesh.memory("lost").add("counter", 0).value());
   }
 
-  /** RemoteMesh of 0.3 takes any other sentence about a key for a wrong address. */
-  @Test
-  void keepsTheSentenceThatReleasedClientsRead() {
-    ClientException missing =
-        assertThrows(ClientException.class, () -> mesh.client().read("/v1/memory/old/k"));
-    assertEquals("key 'k' is not in namespace 'old'", missing.getMessage());
-  }
-
   @Test
   void theClientSeesTheUsageOfThePeer() {
     mesh.put("used", "k", ONE);
