@@ -233,6 +233,7 @@
               <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/task/schedule/ScheduleKind.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/ChildJvm.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/PeerLogs.java</sourceFileExclude>
