@@ -8,7 +8,6 @@ import java.lang.reflect.Type;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +20,6 @@ import java.util.stream.Stream;
  */
 final class FullTask {
   static final List<String> PREDECESSORS = List.of("after-0", "after-1");
-  private static final Instant NOW = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
   /** The names of the components that hold one value. */
   final List<String> leaves = new ArrayList<>();
@@ -60,7 +58,7 @@ final class FullTask {
           .newInstance(
               Stream.of(parts).map(it -> fill(it.getName(), it.getGenericType())).toArray());
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError("give the components of " + record + " valid values", e);
+      throw new IllegalStateException("give the components of " + record + " valid values", e);
     }
   }
 
@@ -77,7 +75,9 @@ final class FullTask {
     } else if (type == Duration.class) {
       return Duration.ofMinutes(name.length() + step);
     } else if (type == Instant.class) {
-      return NOW.plus(Duration.ofHours((name.equals("notBefore") ? -2 : 2) + step));
+      return Instant.parse(
+              name.equals("notBefore") ? "2020-01-01T00:00:00Z" : "2200-01-01T00:00:00Z")
+          .plusSeconds(step);
     } else if (type == Bytes.class) {
       return Bytes.wrap(new byte[] {-1, 0, (byte) step});
     } else if (type == URI.class) {

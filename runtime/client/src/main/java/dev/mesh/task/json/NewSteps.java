@@ -16,18 +16,15 @@ import java.util.List;
  * @param steps each is an entry, a timer or a child
  */
 public record NewSteps(
-    @Wire.Required(RunReport.TOKEN) long token,
-    @Wire.Required("[{\"name\":\"charge\",\"value\":\"paid\"}]") List<ObjectNode> steps) {
 
-  private static final String NAME = "\"charge\"";
 
-  private record Entry(@Wire.Required(NAME) String name, @Wire.Base64 Bytes value) {}
+  private record Entry(@Wire.Required("\"charge\"") String name, @Wire.Base64 Bytes value) {}
 
   private record Timer(
-      @Wire.Required(NAME) String name, long timerMillis, @Wire.Note String note) {}
+      @Wire.Required("\"charge\"") String name, long timerMillis, @Wire.Note String note) {}
 
   private record Child(
-      @Wire.Required(NAME) String name,
+      @Wire.Required("\"charge\"") String name,
       @Wire.Required("\"echo\", the child's kind") String check,
       boolean detached,
       ObjectNode task) {}

@@ -80,7 +80,7 @@ class NewTaskTest {
             "'id'", "idempotencyKey dedupe_id",
             "a schedule", "cron every repeat");
     for (Map.Entry<String, String> right : names.entrySet()) {
-      for (String name : right.getValue().split(" ")) {
+      for (String name : right.getValue().split(" ", -1)) {
         String message = refusal(json("'%s':5".formatted(name)));
         assertTrue(
             message.contains("no field '" + name + "'") && message.contains(right.getKey()),
