@@ -254,7 +254,7 @@ public class Operator {
 
   /** Returns the service that has the files of the backups that are under way. */
   public Backups backups() {
-    peer().lifecycle().tasks().orElseThrow(Starting::new);
+    checkReady();
     return services().backups();
   }
 
@@ -264,7 +264,7 @@ public class Operator {
    * @param groups the names of the groups; empty for all
    */
   public CompletionStage<Bytes> backUpPbft(Set<String> groups) {
-    peer().lifecycle().tasks().orElseThrow(Starting::new);
+    checkReady();
     Optional<PbftService> pbft = peer().pbft();
     if (pbft.isEmpty() && groups.isEmpty()) {
       return CompletableFuture.completedStage(Bytes.EMPTY);
@@ -288,6 +288,12 @@ public class Operator {
   /** Asks a peer for the state of a task's handler. */
   public CompletionStage<RunningHandler> handlerOf(PeerId peer, String task) {
     return services().healthCheck().handlerOf(peer, task);
+  }
+
+  private void checkReady() {
+    if (peer().lifecycle().tasks().isEmpty()) {
+      throw new Starting();
+    }
   }
 
   private PeerId registered(PeerId peer) {
