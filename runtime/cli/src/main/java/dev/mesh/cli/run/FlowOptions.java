@@ -1,9 +1,11 @@
 package dev.mesh.cli.run;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.protocols.DurationText;
 import java.time.Duration;
 import java.util.Optional;
@@ -75,8 +77,9 @@ final class FlowOptions {
       return jobs();
     }
     int slots = 0;
-    for (JsonNode peer : client.get("/v1/peers")) {
-      slots += peer.path("status").asText().equals("up") ? peer.at("/load/slots").asInt() : 0;
+    for (Reply<PeerInfo> it : new RemoteOperator(client).peers()) {
+      PeerInfo peer = it.value();
+      slots += peer.status().equals("up") ? peer.load().getOrDefault("slots", 0.0).intValue() : 0;
     }
     return OptionalInt.of(Math.max(1, slots));
   }
