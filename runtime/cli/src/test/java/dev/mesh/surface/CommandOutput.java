@@ -1,5 +1,6 @@
 package dev.mesh.surface;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -14,6 +15,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -94,6 +96,7 @@ final class CommandOutput {
     print("locks", samples);
     both("propose", "b --id=c --type=t --voters=v --threshold=1");
     both("vote", "c yes --voter=v");
+    await().atMost(Duration.ofMinutes(1)).until(() -> print("decision", "c" + peer).has("task"));
     both("decision", "c");
   }
 

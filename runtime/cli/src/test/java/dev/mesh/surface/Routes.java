@@ -284,6 +284,9 @@ final class Routes {
     }
     peer.ok("GET /v1/decisions?voter=v");
     both("POST /v1/decisions/{id=d}/votes", "{'voter':'v','approve':true}");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> unrecorded.ok("GET /v1/decisions/{id=d}").has("task"));
     both("GET /v1/decisions/{id=d}?wait=1s");
     both("GET /v1/decisions");
     peer.call("POST /v1/decisions").json("{'body':'b','protocol':'gossip'}").expect(201);

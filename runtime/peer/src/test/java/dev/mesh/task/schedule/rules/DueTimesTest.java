@@ -106,7 +106,7 @@ class DueTimesTest {
   @ParameterizedTest
   @CsvSource({"America/New_York, 1", "Europe/Berlin, 1", "Asia/Tokyo, 2", "Pacific/Kiritimati, 2"})
   void anAdoptedIntervalKeepsItsTimes(String zone, int days) {
-    long interval = days * 24 * HOUR;
+    long interval = days * 24L * HOUR;
     Definition stored =
         new Definition("every %dh".formatted(24 * days), zone, Missed.LATEST, false, Bytes.EMPTY);
     shard.persist(
