@@ -17,6 +17,8 @@ public final class PekkoInternals {
           "actor.Cell#numberOfMessages:int",
           "actor.Cell#props:Props",
           "cluster.InternalClusterAction$InitJoinAck#address:Address",
+          "protobufv3.internal.ByteString#toByteArray:byte[]",
+          "protobufv3.internal.ByteString#toStringUtf8:String",
           "remote.RemoteActorRefProvider#transport:RemoteTransport",
           "remote.artery.ArteryTransport#bindAddress:UniqueAddress",
           "remote.artery.Association#associationState:AssociationState",

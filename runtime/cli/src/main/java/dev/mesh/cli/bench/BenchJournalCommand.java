@@ -3,6 +3,7 @@ package dev.mesh.cli.bench;
 import dev.mesh.cli.bench.load.Counted;
 import dev.mesh.cli.bench.load.JournalBench;
 import dev.mesh.cli.bench.load.Latencies;
+import dev.mesh.cli.bench.load.NoHttpOption;
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;

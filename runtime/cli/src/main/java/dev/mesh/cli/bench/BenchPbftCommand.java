@@ -5,6 +5,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import dev.mesh.cli.bench.load.BenchServer;
+import dev.mesh.cli.bench.load.NoHttpOption;
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;

@@ -1,6 +1,7 @@
 package dev.mesh.cli.bench;
 
 import dev.mesh.cli.bench.load.Counted;
+import dev.mesh.cli.bench.load.NoHttpOption;
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;

@@ -3,7 +3,7 @@ package dev.mesh.cli.bench.gossip;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.cli.bench.NoHttpOption;
+import dev.mesh.cli.bench.load.NoHttpOption;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.peer.protocols.WireSizes;

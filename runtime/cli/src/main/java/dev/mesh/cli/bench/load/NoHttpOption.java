@@ -1,4 +1,4 @@
-package dev.mesh.cli.bench;
+package dev.mesh.cli.bench.load;
 
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
