@@ -14,7 +14,7 @@ public record Build(String version, int minLevel, int maxLevel) {
   /** The first level. A mesh that was stored without a level has this one. */
   public static final int BASE_LEVEL = 1;
 
-  /** The level of all rules that the replicas of release 9199b788 would not apply alike. */
+  /** The level of all rules that the replicas of release 0.3 would not apply alike. */
   public static final int LEVEL_2 = 2;
 
   public static final int MAX_VERSION_LENGTH = 64;

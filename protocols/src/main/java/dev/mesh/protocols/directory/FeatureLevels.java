@@ -40,7 +40,7 @@ public record FeatureLevels(
     int current, boolean held, SortedMap<PeerId, Build> builds, Raise raise, int origin) {
   /**
    * The binary form has the origin above the bits of the round, and 0 there for the base level. So
-   * release 9199b788 can read the directory of a newer mesh, and refuses its level.
+   * release 0.3 can read the directory of a newer mesh, and refuses its level.
    */
   private static final int ROUND_BITS = 48;
 

@@ -54,8 +54,8 @@ public sealed interface LockCommand {
       implements LockCommand {}
 
   /**
-   * A request in the log of release 8b0f8337, which a refusal did not end. Such a log must replay
-   * to the same grants and tokens.
+   * A request in the log of release 0.2, which a refusal did not end. Such a log must replay to the
+   * same grants and tokens.
    */
   record OldAcquire(Acquire request) implements LockCommand {
     @Override

@@ -12,7 +12,7 @@ import java.util.OptionalLong;
  * @param isResponsive whether the follower has answered within the last one or two election
  *     timeouts
  * @param isCaughtUp whether the follower keeps up with the log, so that it may become a voter
- * @param lag empty if the leader runs release 9199b788
+ * @param lag empty if the leader runs release 0.3
  * @param snapshot the snapshot that is on its way to the follower; only the host knows its size
  */
 public record FollowerStatus(
@@ -52,7 +52,7 @@ public record FollowerStatus(
     snapshot = Objects.requireNonNullElse(snapshot, Optional.empty());
   }
 
-  /** Creates a status as release 9199b788 reports it. */
+  /** Creates a status as release 0.3 reports it. */
   public FollowerStatus(long matchIndex, long nextIndex, boolean isResponsive, boolean isCaughtUp) {
     this(matchIndex, nextIndex, isResponsive, isCaughtUp, Optional.empty(), Optional.empty());
   }

@@ -98,7 +98,7 @@ public record Orders(
    *
    * @param name its {@link WorkerReport.Result#lastEntry}, which several reports may share
    * @param number its {@link WorkerReport.Result#number}; 0 if the worker or the leader is of
-   *     release 9199b788, which knows only the name
+   *     release 0.3, which knows only the name
    */
   public record StepId(AwardId run, String name, long number) {
     public static StepId of(WorkerReport.Result report) {

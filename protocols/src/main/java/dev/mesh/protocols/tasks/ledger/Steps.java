@@ -335,7 +335,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     previews.addFirst(new Step(StepNames.OMITTED, oldest.at(), Bytes.utf8("" + omitted)));
   }
 
-  /** Cuts a value, but never the time of a timer: release 9199b788 cannot read such a preview. */
+  /** Cuts a value, but never the time of a timer: release 0.3 cannot read such a preview. */
   private static Step preview(Step step, int bytes) {
     if (step.result().length() <= bytes || SHOWN_WHOLE.contains(step.name())) {
       return step;

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 final class TaskRowCodec {
   private static final int MAX_INLINE_BYTES = 1024;
 
-  /** Stands for the size of a second row that release 9199b788 has written. */
+  /** Stands for the size of a second row that release 0.3 has written. */
   private static final int UNKNOWN_BYTES = 64 * 1024;
 
   private TaskRowCodec() {}
