@@ -12,7 +12,9 @@ import org.junit.jupiter.api.io.TempDir;
 class RemoteClientTest {
   @BeforeAll
   static void start(@TempDir Path folder) {
-    RemoteFixture.node = TestNode.start(folder, "mesh.tasks.notify { hosts = [\"127.0.0.1\"], secret = only-for-this-test }");
+    RemoteFixture.node =
+        TestNode.start(
+            folder, "mesh.tasks.notify { hosts = [\"127.0.0.1\"], secret = only-for-this-test }");
     RemoteFixture.node
         .mesh()
         .session()

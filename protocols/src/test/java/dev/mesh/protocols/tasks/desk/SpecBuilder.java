@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
-import dev.mesh.protocols.Bytes;
 
 import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
@@ -97,6 +97,7 @@ final class SpecBuilder {
         deadline,
         after,
         limit,
-        group, Bytes.EMPTY);
+        group,
+        Bytes.EMPTY);
   }
 }

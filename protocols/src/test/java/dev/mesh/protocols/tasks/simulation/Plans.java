@@ -223,6 +223,7 @@ final class Plans {
         world.chance(Feature.TIMES, 25) ? world.trueTime() + draws.below(1_500) : Long.MAX_VALUE,
         new Predecessors(after, draws.chance(25)),
         limit(35),
-        Optional.of(draws.pick(GROUPS)).filter(any -> world.chance(Feature.GROUPS, 50)), Bytes.EMPTY);
+        Optional.of(draws.pick(GROUPS)).filter(any -> world.chance(Feature.GROUPS, 50)),
+        Bytes.EMPTY);
   }
 }

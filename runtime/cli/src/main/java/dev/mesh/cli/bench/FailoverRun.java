@@ -1,5 +1,4 @@
 package dev.mesh.cli.bench;
-import dev.mesh.task.TaskStatus;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -8,10 +7,10 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
-import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.task.TaskStatus;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -169,7 +168,9 @@ final class FailoverRun {
   }
 
   private static long completions(JsonNode history) {
-    return StreamSupport.stream(history.spliterator(), false).filter(it -> it.path("status").asText().equals("completed")).count();
+    return StreamSupport.stream(history.spliterator(), false)
+        .filter(it -> it.path("status").asText().equals("completed"))
+        .count();
   }
 
   /** The state that a task must reach. */

@@ -1,6 +1,4 @@
 package dev.mesh.cli.job;
-import dev.mesh.task.TaskView;
-import dev.mesh.client.Reply;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,7 +11,9 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
 import dev.mesh.http.FakePeer;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import java.net.URI;
 import java.time.Duration;
@@ -203,7 +203,8 @@ class JobTest {
 
     @Override
     public void ended(Reply<TaskView> task) {
-      ended.add(task.value().id()); onEnd.accept(task.value().id());
+      ended.add(task.value().id());
+      onEnd.accept(task.value().id());
       if (ends.incrementAndGet() == actionAt) {
         atTurnAction.run();
       }

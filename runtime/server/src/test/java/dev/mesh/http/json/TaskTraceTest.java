@@ -1,16 +1,12 @@
 package dev.mesh.http.json;
-import dev.mesh.wire.WireException;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.mesh.http.api.Problem;
-import dev.mesh.json.JsonValues;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.task.InvalidTaskException;
-import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import dev.mesh.wire.WireException;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -43,14 +39,17 @@ class TaskTraceTest {
         () -> parse("'traceparent':'" + PARENT + "','tracestate':'a=1\\r\\nHost: b'"));
   }
 
-
-
   private static Task parse(String fields) {
     return Submission.parse(
-        ("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8), Instant.EPOCH).task();
+            ("{'kind':'echo'," + fields + "}").replace('\'', '"').getBytes(UTF_8), Instant.EPOCH)
+        .task();
   }
 
   private static Optional<String> traced(Task task, String parent, String state) {
-    return new Submission(task, false, Optional.empty()).traced(parent, state).task().relations().tracestate();
+    return new Submission(task, false, Optional.empty())
+        .traced(parent, state)
+        .task()
+        .relations()
+        .tracestate();
   }
 }
