@@ -95,7 +95,7 @@ public final class Facade {
 
   /** Throws a checked exception, too: the interface that the caller sees declares it. */
   @SuppressWarnings("unchecked")
-  private static <E extends Throwable> E rethrown(Throwable failure) throws E {
+  private static <E extends Throwable> RuntimeException rethrown(Throwable failure) throws E {
     throw (E) failure;
   }
 

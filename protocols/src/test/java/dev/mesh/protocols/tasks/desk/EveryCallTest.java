@@ -171,7 +171,7 @@ class EveryCallTest {
               Arrays.stream(fields).map(RecordComponent::getType).toArray(Class<?>[]::new))
           .newInstance(Arrays.stream(fields).map(it -> filled(it.getGenericType())).toArray());
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError("cannot fill " + type, e);
+      throw new LinkageError("cannot fill " + type, e);
     }
   }
 }
