@@ -9,7 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.events.MeshEvent;
+import dev.mesh.json.MeshJson;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.Entry;
 import dev.mesh.memory.Listing;
@@ -25,6 +28,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.gossip.Aggregate;
 import dev.mesh.replicated.Replicated;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskView;
 import java.io.IOException;
@@ -247,5 +251,22 @@ class OldProgramsTest {
 
   private static <T> T result(CompletionStage<T> stage) {
     return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+  }
+
+  /** A step's result may be a task's view or its details. */
+  @Test
+  void readsRecordsThatWereStoredBeforeTheyHadGrown() throws IOException {
+    TaskView view = TaskView.submitted("t", "echo");
+    Optional<Instant> never = Optional.empty();
+    Optional<String> none = Optional.empty();
+    TaskDetails.Times times = new TaskDetails.Times(Instant.EPOCH, never, never, never, never);
+    for (Object value :
+        List.of(
+            view,
+            new TaskDetails(view, times, none, List.of(), Optional.empty(), false, List.of()))) {
+      ObjectNode json = (ObjectNode) new ObjectMapper().readTree(MeshJson.write(value));
+      json.remove(List.of("metadata", "awaitedSignals", "whyCode"));
+      assertEquals(value, MeshJson.read(json.toString().getBytes(UTF_8), value.getClass()));
+    }
   }
 }

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -32,7 +33,9 @@ public record TaskDetails(
   public TaskDetails {
     after = List.copyOf(after);
     awaitedBy = List.copyOf(awaitedBy);
-    awaitedSignals = List.copyOf(awaitedSignals);
+    // The last two are absent in the JSON that an application has stored with 0.3.
+    metadata = Objects.requireNonNullElse(metadata, TaskMetadata.NONE);
+    awaitedSignals = awaitedSignals == null ? List.of() : List.copyOf(awaitedSignals);
   }
 
   /** Creates the details of a task without metadata. */

@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -30,6 +31,7 @@ public record TaskView(
 
   public TaskView {
     history = List.copyOf(history);
+    whyCode = Objects.requireNonNullElse(whyCode, Optional.empty()); // absent in JSON of 0.3
   }
 
   /** Creates a view without a {@code whyCode}. */
