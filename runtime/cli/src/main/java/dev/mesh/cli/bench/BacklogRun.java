@@ -1,6 +1,5 @@
 package dev.mesh.cli.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.bench.load.BenchClient;
 import dev.mesh.cli.bench.load.BenchServer;
 import dev.mesh.cli.bench.load.SteadyRun;
@@ -10,6 +9,9 @@ import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.Reply;
+import dev.mesh.client.operator.GroupInfo;
+import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.protocols.directory.Directory;
 import java.io.File;
 import java.time.Duration;
@@ -151,10 +153,11 @@ final class BacklogRun {
   /** Waits until the ledger has a leader, and returns that peer. */
   private int leader() {
     for (long start = System.nanoTime(); ; Pause.millis(POLL_MILLIS)) {
-      for (JsonNode group : clientOf(0).get("/v1/consensus")) {
+      for (GroupInfo group :
+          new RemoteOperator(clientOf(0)).groups().stream().map(Reply::value).toList()) {
         for (int peer = 0; peer < peers.size(); peer++) {
-          if (group.path("name").asText().equals(Directory.LEDGER)
-              && group.path("leader").asText().startsWith(peers.name(peer) + "-")) {
+          if (group.name().orElse("").equals(Directory.LEDGER)
+              && group.leader().orElse("").startsWith(peers.name(peer) + "-")) {
             return peer;
           }
         }

@@ -12,6 +12,7 @@ import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.operator.RemoteOperator;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,7 +120,7 @@ public final class BenchRestartCommand implements Callable<Integer> {
 
   private static void awaitSafe(MeshClient client) {
     long start = System.nanoTime();
-    while (!client.get("/v1/status").path("safeToStopOne").asBoolean()) {
+    while (!new RemoteOperator(client).status().value().findings().safeToStopOne()) {
       if (System.nanoTime() - start > READY_TIMEOUT.toNanos()) {
         throw new CliException(
             ExitCode.TIMED_OUT, "it was not safe to stop a peer within " + READY_TIMEOUT);

@@ -1,25 +1,24 @@
 package dev.mesh.cli.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.operator.RemoteOperator;
+import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.StreamSupport;
+import java.util.function.Predicate;
 
 /**
  * Kills or freezes one peer while the mesh is under load, and measures when that peer's tasks run
@@ -44,7 +43,7 @@ final class FailoverRun {
   private final int run;
   private final boolean freeze;
   private final int victim;
-  private final MeshClient client;
+  private final RemoteMesh client;
   private final String victimId;
 
   /**
@@ -58,12 +57,12 @@ final class FailoverRun {
     this.victim = run % mesh.size();
     List<URI> others = new ArrayList<>(mesh.urls());
     URI victimUrl = others.remove(victim);
-    this.client = new MeshClient(others, Credentials.NONE, TIMEOUT);
+    this.client = new RemoteMesh(new MeshClient(others, Credentials.NONE, TIMEOUT));
     this.victimId =
-        new MeshClient(List.of(victimUrl), Credentials.NONE, TIMEOUT)
-            .get("/v1/health")
-            .path("peer")
-            .asText();
+        new RemoteOperator(new MeshClient(List.of(victimUrl), Credentials.NONE, TIMEOUT))
+            .health()
+            .value()
+            .peer();
   }
 
   /**
@@ -105,32 +104,28 @@ final class FailoverRun {
   }
 
   private List<String> submit() {
-    List<ObjectNode> tasks = new ArrayList<>();
+    List<Task> tasks = new ArrayList<>();
     for (int i = 0; i < TASKS; i++) {
       tasks.add(task("failover-%d-%d".formatted(run, i), "sleep", TASK_TIME));
     }
-    client.postLines("/v1/tasks", tasks);
-    return tasks.stream().map(task -> task.path("id").asText()).toList();
+    client.submitAll(tasks);
+    return tasks.stream().map(Task::id).toList();
   }
 
-  private static ObjectNode task(String id, String kind, String payload) {
-    return Console.MAPPER
-        .createObjectNode()
-        .put("id", id)
-        .put("kind", kind)
-        .put("payload", payload);
+  private static Task task(String id, String kind, String payload) {
+    return Task.of(kind).id(id).payload(payload);
   }
 
   /** Waits until all tasks run, and returns the ids of the tasks on the peer that will fail. */
   private List<String> runningAtVictim(List<String> ids) {
-    Map<String, String> peers = new HashMap<>();
-    awaitEach(
-        ids,
-        task -> {
-          peers.put(task.path("id").asText(), task.path("peer").asText());
-          return task.path("status").asText().equals("running");
-        });
-    return ids.stream().filter(id -> peers.get(id).equals(victimId)).toList();
+    return awaitEach(ids, task -> task.status() == TaskStatus.RUNNING).stream()
+        .filter(this::isAtVictim)
+        .map(TaskView::id)
+        .toList();
+  }
+
+  private boolean isAtVictim(TaskView task) {
+    return task.peer().orElseThrow().value().equals(victimId);
   }
 
   /**
@@ -138,20 +133,9 @@ final class FailoverRun {
    * there.
    */
   private Instant awaitElsewhere(List<String> lost) {
-    List<Instant> starts = new ArrayList<>();
-    awaitEach(
-        lost,
-        task -> {
-          boolean moved =
-              task.path("status").asText().equals("running")
-                  && !task.path("peer").asText().equals(victimId);
-          if (moved) {
-            JsonNode history = task.path("history");
-            starts.add(Instant.parse(history.get(history.size() - 1).path("time").asText()));
-          }
-          return moved;
-        });
-    return starts.stream()
+    return awaitEach(lost, task -> task.status() == TaskStatus.RUNNING && !isAtVictim(task))
+        .stream()
+        .map(task -> task.history().get(task.history().size() - 1).time())
         .max(Instant::compareTo)
         .orElseThrow(
             () ->
@@ -160,46 +144,42 @@ final class FailoverRun {
   }
 
   private long acceptedTwice(List<String> ids) {
-    awaitEach(ids, task -> TaskStatus.parse(task.path("status").asText()).terminal());
-    return ids.stream()
-        .map(id -> client.get("/v1/tasks/" + id).path("history"))
-        .filter(history -> completions(history) > 1)
+    return awaitEach(ids, task -> task.status().terminal()).stream()
+        .filter(
+            task ->
+                task.history().stream().filter(it -> it.status() == TaskStatus.COMPLETED).count()
+                    > 1)
         .count();
   }
 
-  private static long completions(JsonNode history) {
-    return StreamSupport.stream(history.spliterator(), false)
-        .filter(it -> it.path("status").asText().equals("completed"))
-        .count();
-  }
-
-  /** The state that a task must reach. */
-  private interface Goal {
-    boolean isReached(JsonNode task);
-  }
-
-  private void awaitEach(List<String> ids, Goal goal) {
+  /** Returns each task as it was when it had reached the goal. */
+  private List<TaskView> awaitEach(List<String> ids, Predicate<TaskView> goal) {
+    List<TaskView> reached = new ArrayList<>();
     long start = System.nanoTime();
     for (String id : ids) {
-      while (!goal.isReached(client.get("/v1/tasks/" + id))) {
+      TaskView task = client.task(id);
+      while (!goal.test(task)) {
         if (System.nanoTime() - start > TIMEOUT.toNanos()) {
           throw new CliException(
               ExitCode.TIMED_OUT, "task %s took longer than %s".formatted(id, TIMEOUT));
         }
         Pause.millis(POLL_MILLIS);
+        task = client.task(id);
       }
+      reached.add(task);
     }
+    return reached;
   }
 
   /** Submits small tasks while {@code loading} is true. Ignores refusals. */
   private void load(AtomicBoolean loading) {
     for (int batch = 0; loading.get(); batch++) {
-      List<ObjectNode> tasks = new ArrayList<>();
+      List<Task> tasks = new ArrayList<>();
       for (int i = 0; i < LOAD_BATCH; i++) {
         tasks.add(task("load-%d-%d-%d".formatted(run, batch, i), "echo", "load"));
       }
       try {
-        client.postLines("/v1/tasks", tasks);
+        client.submitAll(tasks);
       } catch (ClientException e) {
         // Expected while the groups that store the tasks elect new leaders.
       }

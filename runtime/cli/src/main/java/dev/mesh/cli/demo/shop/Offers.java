@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.RemoteDecisions;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.json.MeshJson;
 import dev.mesh.task.HandlerRegistry;
@@ -12,6 +13,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The decisions that change prices. An offer needs two of three votes. The agent always approves,
@@ -79,9 +81,7 @@ record Offers(RemoteMesh mesh, ShopData data) {
   }
 
   private void vote(String id, boolean approves) {
-    ObjectNode vote = JsonNodeFactory.instance.objectNode();
-    vote.put("voter", MARGIN_CHECK).put("approve", approves);
-    mesh.client().post("/v1/decisions/%s/votes".formatted(id), vote);
+    new RemoteDecisions(mesh.client()).vote(id, Optional.of(MARGIN_CHECK), approves);
   }
 
   private Offer apply(Approval approval, TaskContext steps) throws Exception {
