@@ -90,7 +90,7 @@ final class Coverage {
   Set<String> missing() {
     Stream<Object[]> types =
         Stream.of(Call.class, Answer.class, StepCommand.class, Letter.class)
-            .map(Class::getPermittedSubclasses);
+            .map(type -> recordsOf(type).toArray());
     Stream<Object[]> others =
         Stream.of(
             Changes.class.getMethods(),
@@ -104,5 +104,11 @@ final class Coverage {
         .filter(it -> !seen.contains(it))
         .map(it -> it instanceof Method method ? method.getName() : it.toString())
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static Stream<Class<?>> recordsOf(Class<?> type) {
+    return type.isSealed()
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(Coverage::recordsOf)
+        : Stream.of(type);
   }
 }
