@@ -52,6 +52,7 @@
               <includes>
                 <include>dev/mesh/MeshOfOne*</include>
                 <include>dev/mesh/http/Fake*</include>
+                <include>dev/mesh/process/LeftProcess*</include>
                 <include>**/*Fuzzer*</include>
                 <include>logback-test.xml</include>
               </includes>
