@@ -24,6 +24,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 class TaskSpansTest {
+  private static final String TRACE = "5b".repeat(16);
+
   @RegisterExtension
   static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();
 
@@ -43,7 +45,7 @@ class TaskSpansTest {
       Span caller =
           Span.wrap(
               SpanContext.createFromRemoteParent(
-                  "1".repeat(32),
+                  TRACE,
                   "2".repeat(16),
                   TraceFlags.getSampled(),
                   TraceState.builder().put("shop", "7").build()));
@@ -67,12 +69,12 @@ class TaskSpansTest {
           "the trace does not make it another task");
     }
 
-    TELEMETRY
-        .getSpans()
-        .forEach(it -> assertEquals("7", it.getSpanContext().getTraceState().get("shop")));
+    // The peers of other tests report to the same global instance.
+    List<SpanData> spans =
+        TELEMETRY.getSpans().stream().filter(it -> it.getTraceId().equals(TRACE)).toList();
+    spans.forEach(it -> assertEquals("7", it.getSpanContext().getTraceState().get("shop")));
     Map<String, String> names =
-        TELEMETRY.getSpans().stream()
-            .collect(Collectors.toMap(SpanData::getSpanId, SpanData::getName));
+        spans.stream().collect(Collectors.toMap(SpanData::getSpanId, SpanData::getName));
     assertEquals(
         List.of(
             "request > wait order",
@@ -81,7 +83,7 @@ class TaskSpansTest {
             "request > wait order",
             "request > run order",
             "> request"),
-        TELEMETRY.getSpans().stream()
+        spans.stream()
             .map(
                 it ->
                     "%s > %s %s"
