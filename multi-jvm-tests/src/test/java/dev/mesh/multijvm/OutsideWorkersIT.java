@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the workers in {@code runtime/examples}, which are programs in Python and shell. */
+@Tag("lane2")
 class OutsideWorkersIT {
   private static final Path EXAMPLES = Path.of("..", "runtime", "examples");
 
