@@ -66,7 +66,7 @@ final class Obstacles {
 
   private static String handlerWaits(Steps steps, Stamp now) {
     List<String> entries = steps.awaits().map(Wait::entries).orElseThrow();
-    if (entries.contains(Results.ROOM)) {
+    if (entries.contains(Wait.ROOM)) {
       return "its handler waits for room on the disk for a child (mesh.tasks.max-open-bytes)";
     }
     List<String> events = entries.stream().flatMap(it -> event(it, steps).stream()).toList();

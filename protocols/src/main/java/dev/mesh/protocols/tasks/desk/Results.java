@@ -39,9 +39,6 @@ import java.util.function.Predicate;
  * worker when the log has committed that decision.
  */
 final class Results {
-  /** What a handler waits for while the kind of its child has no room on the disk. */
-  static final String ROOM = "room:";
-
   private static final long ROOM_PAUSE_MILLIS = 1_000;
 
   /**
@@ -122,7 +119,10 @@ final class Results {
         result.outcome() == Outcome.SUSPENDED
             || result.outcome() == Outcome.CONTINUED
             || !result.commands().stream().allMatch(Results::isState);
-    if (task == null && !usesSteps) {
+    // A clean-up must not begin because of a report from a run whose steps still work.
+    boolean goesOn =
+        result.outcome() == Outcome.STEP && result.commands().stream().anyMatch(Results::isNote);
+    if (task == null && (!usesSteps || goesOn)) {
       then.run(Verdict.STALE);
     } else if (task == null) {
       recordLate(result, then);
@@ -151,12 +151,15 @@ final class Results {
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
     Steps steps = task.record().steps();
     List<StepCommand> commands =
-        result.commands().stream().filter(it -> !steps.has(it.entry()) || isState(it)).toList();
-    if (result.outcome() != Outcome.SUCCESS && !fit(steps, commands)) {
+        result.commands().stream()
+            .filter(it -> StepNames.isReplacing(it.name()) || !steps.has(it.entry()))
+            .toList();
+    List<StepCommand> counted = commands.stream().filter(it -> !isNote(it)).toList();
+    if (result.outcome() != Outcome.SUCCESS && !fit(steps, counted)) {
       String error =
           "the history is full at '%s': a task can have %d steps with %d bytes; store large results elsewhere, or continue the task as new"
               .formatted(
-                  commands.get(0).name(),
+                  counted.get(0).name(),
                   state.bounds().historyEntries(),
                   state.bounds().historyBytes());
       end(task, result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
@@ -170,13 +173,18 @@ final class Results {
           result,
           stepsFirst.subList(0, stepsFirst.indexOf(commands.get(withRoom))),
           verdict -> {});
-      suspend(task, result, Wait.forTime(ROOM, ROOM_PAUSE_MILLIS), any -> then.run(Verdict.STALE));
+      suspend(
+          task, result, Wait.forTime(Wait.ROOM, ROOM_PAUSE_MILLIS), any -> then.run(Verdict.STALE));
     } else if (result.outcome() == Outcome.STEP) {
       record(task, result, commands, then);
     } else {
       record(task, result, commands, verdict -> {});
       conclude(task, result, then);
     }
+  }
+
+  private static boolean isNote(StepCommand command) {
+    return command.name().startsWith(StepNames.NOTE);
   }
 
   private static boolean isState(StepCommand command) {

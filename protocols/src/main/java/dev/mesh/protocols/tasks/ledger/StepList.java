@@ -37,9 +37,19 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
     static final Timers NONE = new Timers(Integer.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  /** The step that takes the place of the one in the shared array. */
-  private record Replaced(int position, Step step) {
-    static final Replaced NONE = new Replaced(-1, null);
+  /** A step that takes the place of the one in the shared array, and the others of that kind. */
+  private record Replaced(int position, Step step, Replaced next) {
+    static final Replaced NONE = new Replaced(-1, null, null);
+
+    Step at(int wanted, Step shared) {
+      return position == wanted ? step : next == null ? shared : next.at(wanted, shared);
+    }
+
+    Replaced with(int other, Step replacing) {
+      return next == null || position == other
+          ? new Replaced(other, replacing, next == null ? NONE : next)
+          : new Replaced(position, step, next.with(other, replacing));
+    }
   }
 
   static final StepList EMPTY =
@@ -102,8 +112,7 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
 
   @Override
   public Step get(int position) {
-    Step shared = items[Objects.checkIndex(position, size)];
-    return position == replaced.position() ? replaced.step() : shared;
+    return replaced.at(position, items[Objects.checkIndex(position, size)]);
   }
 
   @Override
@@ -148,15 +157,15 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
     return new StepList(longer, size + 1, positions, sums, running, replaced);
   }
 
-  /** Returns the list with another published state, in the place of the present one. */
-  StepList withState(Step state) {
-    int position = positionOf(StepNames.STATE);
+  /** Returns the list with a step in the place of the one with its name. Few names are for that. */
+  StepList replacing(Step step) {
+    int position = positionOf(step.name());
     if (position < 0) {
-      return plus(state);
+      return plus(step);
     }
     int[] sums = totals.clone();
-    sums[BYTES + Author.HANDLER.ordinal()] += state.bytes() - get(position).bytes();
-    return new StepList(items, size, index, sums, timers, new Replaced(position, state));
+    sums[BYTES + StepNames.authorOf(step.name()).ordinal()] += step.bytes() - get(position).bytes();
+    return new StepList(items, size, index, sums, timers, replaced.with(position, step));
   }
 
   int count(Author author) {

@@ -19,11 +19,15 @@ import java.util.List;
  *   <tr><td>cancelled:</td><td>handler</td><td>the call at which the handler saw the cancel</td></tr>
  *   <tr><td>state:</td><td>handler</td><td>the latest published state</td></tr>
  *   <tr><td>begun:</td><td>handler</td><td>none; the handler uses steps, so a cancel must reach it</td></tr>
+ *   <tr><td>note:</td><td>handler, ledger</td><td>see {@link Stand}; replaces the last one</td></tr>
+ *   <tr><td>note:types</td><td>handler</td><td>hashes of the types that it reads; replaces the last one</td></tr>
  *   <tr><td>start:X</td><td>handler</td><td>see {@link Started}</td></tr>
  *   <tr><td>sleep:N, timer:NAME, retry:NAME:N</td><td>ledger</td><td>none; the timer is over</td></tr>
  *   <tr><td>run:N, child:NAME, after:ID</td><td>ledger</td><td>the result of another task</td></tr>
  *   <tr><td>shared:X</td><td>ledger</td><td>see {@link SharedValue}; a handler gets the entry X</td></tr>
  *   <tr><td>ended:X</td><td>ledger</td><td>why that task has no result; none once it is retried</td></tr>
+ *   <tr><td>unkept:X</td><td>ledger</td><td>none; that task has completed, but its result is not kept</td></tr>
+ *   <tr><td>retried:</td><td>ledger</td><td>none; a manual retry. The last one counts</td></tr>
  *   <tr><td>cancel:</td><td>ledger</td><td>the id of the task that this one cleans up after</td></tr>
  *   <tr><td>cleanup:</td><td>ledger</td><td>the id of the task that cleans up after this one</td></tr>
  *   <tr><td>earlier:ID</td><td>ledger</td><td>none; at level 1, a child from before the task was continued</td></tr>
@@ -56,12 +60,23 @@ public final class StepNames {
   public static final String UPGRADED = "upgraded:";
   public static final String SIGNAL = "signal:";
   public static final String SENT = "sent:";
+  public static final String UNKEPT = "unkept:";
+  public static final String RETRIED = "retried:";
+  public static final String NOTE = "note:";
+  public static final String TYPES = NOTE + "types";
+
+  /** A request that adds no entry. It says that steps of the run may still work. */
+  public static final String WORKING = NOTE + "working";
+
+  /** A request that removes the entry {@code failed:VALUE}, and the pauses after it. */
+  public static final String UNDO = NOTE + "undo";
 
   /** Stands in a shortened history for its oldest entries. Its value is their number. */
   public static final String OMITTED = "omitted:";
 
   private static final List<String> STORED_BY_HANDLER =
       List.of(FAILED, UNSEEN, TAKEN, FIRST, VERSION, CANCELLED, STATE, BEGUN);
+  private static final List<String> CALLS = List.of(START, TAKEN, FIRST, VERSION, CANCELLED);
   private static final List<String> HIDDEN =
       List.of(
           START + SLEEP,
@@ -73,13 +88,18 @@ public final class StepNames {
           TAKEN,
           BEGUN,
           EARLIER,
-          UPGRADED);
+          UPGRADED,
+          UNKEPT,
+          RETRIED,
+          NOTE);
 
   /** Who writes an entry. Each author has room of its own in a history. */
   public enum Author {
     HANDLER,
     SENDER,
-    LEDGER
+    LEDGER,
+    /** Notes replace each other, so they need no room. */
+    NOTE
   }
 
   private StepNames() {}
@@ -87,6 +107,8 @@ public final class StepNames {
   public static Author authorOf(String name) {
     if (name.startsWith(SIGNAL) || name.startsWith(SENT)) {
       return Author.SENDER;
+    } else if (name.startsWith(NOTE)) {
+      return Author.NOTE;
     }
     return name.startsWith(START) || isStoredByHandler(name) ? Author.HANDLER : Author.LEDGER;
   }
@@ -94,6 +116,16 @@ public final class StepNames {
   /** Returns whether a handler may store an entry with this name and any value. */
   public static boolean isStoredByHandler(String name) {
     return name.indexOf(':') < 0 || startsWithAny(name, STORED_BY_HANDLER);
+  }
+
+  /** Returns whether an entry takes the place of the one with the same name. */
+  public static boolean isReplacing(String name) {
+    return name.equals(STATE) || name.startsWith(NOTE);
+  }
+
+  /** Returns whether an entry stands for a call, so that such entries have the code's order. */
+  public static boolean isCall(String name) {
+    return startsWithAny(name, CALLS) && !name.startsWith(START + RETRY);
   }
 
   public static boolean isTimer(String name) {

@@ -95,6 +95,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     /** The maximum number of awaited entries. */
     public static final int MAX_ENTRIES = 100;
 
+    /** What a handler waits for while the kind of its child has no room on the disk. */
+    public static final String ROOM = "room:";
+
     public static Wait forAny(List<String> entries) {
       return new Wait(String.join(" ", entries), Long.MAX_VALUE, Optional.empty());
     }
@@ -207,7 +210,8 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return OVERHEAD * all.size()
         + all.bytes(Author.HANDLER)
         + all.bytes(Author.SENDER)
-        + all.bytes(Author.LEDGER);
+        + all.bytes(Author.LEDGER)
+        + all.bytes(Author.NOTE);
   }
 
   /** Returns the approximate size of an entry as a handler gets it. */
@@ -235,9 +239,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return new Steps(list().plus(step), awaits, until);
   }
 
-  /** Returns the history with a published state in the place of the previous one. */
-  public Steps withState(Step state) {
-    return new Steps(list().withState(state), awaits, until);
+  /** Returns the history with a published state or a note in the place of the previous one. */
+  public Steps replacing(Step step) {
+    return new Steps(list().replacing(step), awaits, until);
   }
 
   /** Returns a history whose wait ends at {@code latest}, or with the first awaited timer. */

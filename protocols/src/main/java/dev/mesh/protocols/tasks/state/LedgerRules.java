@@ -10,6 +10,8 @@ import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -148,7 +150,7 @@ final class LedgerRules implements Changes {
   @Override
   public Verdict end(String id, long token, End end) {
     TaskRow task = open(id).filter(it -> token == 0 || it.record().accepts(token)).orElse(null);
-    if (task == null) {
+    if (task == null || (token != 0 && runsAgainForSignal(task))) {
       return Verdict.STALE;
     }
     Status how = end.status();
@@ -156,7 +158,7 @@ final class LedgerRules implements Changes {
     TaskRecord record =
         entry.isStamped
             ? state.workflows.ended(
-                how == Status.FAILED ? state.shared.withCopies(task) : task, end)
+                how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task), end)
             : OldHistories.unmarked(task.record()).ended(end, state.bounds);
     // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
     record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
@@ -177,6 +179,19 @@ final class LedgerRules implements Changes {
       state.kinds.hourOf(task.kind()).ended(end, entry.steady());
     }
     return Verdict.DONE;
+  }
+
+  /** Lets a task run again in place of an end, see {@link Notes#withLateSignal}. */
+  private boolean runsAgainForSignal(TaskRow task) {
+    TaskRecord waiting = task.record().waiting(Award.State.SUSPENDED, task.record().tries());
+    Optional<Steps> again = Notes.withLateSignal(waiting.steps(), entry.wall());
+    again.ifPresent(it -> state.replace(task, task.with(waiting).with(it)));
+    return again.isPresent();
+  }
+
+  private TaskRow withTimeOut(TaskRow task) {
+    Steps steps = task.record().steps();
+    return steps.has(StepNames.NOTE) ? task.with(Notes.withTimeOut(steps, entry.wall())) : task;
   }
 
   private void countEnd(TaskRow task, Status how, boolean byAttempt) {
@@ -203,7 +218,7 @@ final class LedgerRules implements Changes {
 
   @Override
   public Verdict retry(String id, long token, String error, long notBefore) {
-    Optional<TaskRow> task = accepting(id, token);
+    Optional<TaskRow> task = accepting(id, token).filter(it -> !runsAgainForSignal(it));
     task.ifPresent(this::countFailedAttempt);
     return change(task, it -> waiting(it, Award.State.FAILED, 0, notBefore, error));
   }

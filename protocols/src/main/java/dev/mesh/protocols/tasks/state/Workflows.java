@@ -54,9 +54,9 @@ final class Workflows {
     String worker = task.record().award().orElseThrow().worker().peer().value();
     Steps steps = task.record().steps().withDueTimers(entry.stamp);
     for (StepCommand command : commands) {
+      steps = Notes.before(steps, command.entry());
       if (command instanceof StepCommand.Store it) {
-        Step step = new Step(it.name(), entry.wall(), it.value(), worker);
-        steps = it.name().equals(StepNames.STATE) ? steps.withState(step) : steps.with(step);
+        steps = Notes.stored(steps, new Step(it.name(), entry.wall(), it.value(), worker));
       } else if (!steps.has(command.entry())) {
         steps = start(task, steps, command);
       }
@@ -154,10 +154,14 @@ final class Workflows {
 
   /** Returns a waiting task with the history for its next run. */
   TaskRow woken(TaskRow task) {
-    Steps steps = task.record().steps();
+    Steps steps = noted(task.record().steps());
     boolean isOld =
         steps.has(StepNames.UPGRADED) || steps.awaits().filter(Wait::isOfFormat4).isPresent();
     return task.with((isOld ? withCaughtChildren(task.id(), steps) : steps).woken(entry.stamp));
+  }
+
+  private Steps noted(Steps steps) {
+    return entry.worksInLots() ? Notes.withWait(steps) : steps;
   }
 
   /** A handler of data format 4 has looked at a failed child in each run, and stored nothing. */
@@ -281,7 +285,7 @@ final class Workflows {
                 content.readSpec().forCleanup(), content.payload(), content.readTrace()));
     Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
-    List<Step> history = new ArrayList<>(stopped.steps().finished());
+    List<Step> history = new ArrayList<>(noted(stopped.steps()).finished());
     List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
     history.add(
         (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);

@@ -1,0 +1,116 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Stand;
+import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The rules for the notes of a history. A {@link Stand} lets changed code see how far an earlier
+ * run has come. The ledger notes each wait itself, so that this works for workers of any release.
+ */
+final class Notes {
+  private Notes() {}
+
+  /** Returns the history after a handler has stored an entry. */
+  static Steps stored(Steps steps, Step step) {
+    if (step.name().equals(StepNames.WORKING)) {
+      return steps;
+    } else if (step.name().equals(StepNames.UNDO)) {
+      return undone(steps, StepNames.FAILED + step.result().asUtf8());
+    }
+    return StepNames.isReplacing(step.name()) ? steps.replacing(step) : steps.with(step);
+  }
+
+  /** Returns the history without the note of a wait, if this new entry lies beyond that wait. */
+  static Steps before(Steps steps, String entry) {
+    if (!StepNames.isCall(entry) || steps.has(entry)) {
+      return steps;
+    }
+    return standOf(steps)
+        .filter(it -> !it.awaited().isEmpty())
+        .map(it -> with(steps, Stand.of(it.working(), List.of())))
+        .orElse(steps);
+  }
+
+  /** Returns the history with a note of its wait, if the handler waits. */
+  static Steps withWait(Steps steps) {
+    List<String> awaited =
+        steps.awaits().map(Wait::entries).orElse(List.of()).stream()
+            .filter(it -> !it.equals(Wait.ROOM))
+            .map(Notes::stepOrEvent)
+            .toList();
+    return awaited.isEmpty() ? steps : with(steps, Stand.of(List.of(), awaited));
+  }
+
+  /** A handler that waits for the timer {@code retry:NAME:N} waits for the step NAME. */
+  private static String stepOrEvent(String entry) {
+    return entry.startsWith(StepNames.RETRY) ? entry.split(":", 3)[1] : entry;
+  }
+
+  /**
+   * Returns the history for another run, if the last call of a run was a wait that timed out, and
+   * one of its signals is there now. Nothing was done on that time-out, so the signal takes its
+   * place.
+   */
+  static Optional<Steps> withLateSignal(Steps steps, long now) {
+    return lapsed(steps)
+        .flatMap(
+            stand ->
+                stand.awaited().stream()
+                    .flatMap(it -> steps.find(it).stream())
+                    .filter(Step::isSignal)
+                    .min(Comparator.comparingLong(Step::at))
+                    .map(signal -> decided(steps, stand, signal.name(), now)));
+  }
+
+  /** Returns the history with the time-out that the last run has ended on, if it has one. */
+  static Steps withTimeOut(Steps steps, long now) {
+    return lapsed(steps).map(it -> decided(steps, it, it.awaited().get(0), now)).orElse(steps);
+  }
+
+  private static Optional<Stand> lapsed(Steps steps) {
+    return standOf(steps)
+        .filter(it -> it.lapsed().filter(first -> !steps.has(first)).isPresent())
+        .filter(it -> !it.awaited().isEmpty());
+  }
+
+  private static Steps decided(Steps steps, Stand stand, String winner, long now) {
+    String first = stand.lapsed().orElseThrow();
+    return before(steps, first).plus(new Step(first, now, Bytes.utf8(winner)));
+  }
+
+  /** Removes a failure that the handler has thrown after all, with the pauses that followed it. */
+  private static Steps undone(Steps steps, String failure) {
+    List<Step> kept = new ArrayList<>();
+    Set<String> pauses = new HashSet<>();
+    boolean isAfter = false;
+    for (Step step : steps.finished()) {
+      String name = step.name();
+      isAfter = isAfter || name.equals(failure);
+      if (isAfter && Started.Timer.isStoredIn(step) && StepNames.isCall(name)) {
+        pauses.add(Started.nameOf(step));
+      } else if (!isAfter || !(name.startsWith(StepNames.FAILED) || pauses.contains(name))) {
+        kept.add(step);
+      }
+    }
+    return Steps.of(kept);
+  }
+
+  private static Optional<Stand> standOf(Steps steps) {
+    return steps.find(StepNames.NOTE).map(it -> Stand.fromBytes(it.result()));
+  }
+
+  private static Steps with(Steps steps, Stand stand) {
+    return steps.replacing(new Step(StepNames.NOTE, 0, stand.toBytes()));
+  }
+}
