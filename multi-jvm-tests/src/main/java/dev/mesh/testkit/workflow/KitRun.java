@@ -56,6 +56,9 @@ final class KitRun implements RunHost {
     } else if (!isCutShort && (end.outcome() != Outcome.STEP || !end.requests().isEmpty())) {
       report(end);
     }
+    if (run.isStopped() && held().isEmpty()) {
+      ledger.call(number -> new Call.GiveBack(number, task.id(), task.token()));
+    }
     check.throwIfDifferent();
     return !isCutShort || held().isEmpty();
   }

@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.state.Cleanups;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
@@ -123,7 +124,8 @@ public final class WorkflowKit implements HandlerRegistry {
   }
 
   /**
-   * Cancels a task at once. Its handler cleans up when the kit runs, as task {@code ID:cleanup}.
+   * Cancels an open task or a failed workflow. Its handler cleans up when the kit runs, as task
+   * {@code ID:cleanup}.
    */
   public TaskView cancel(String id) {
     return find(number -> new Call.Cancel(number, Task.checkId(id)));
@@ -168,7 +170,13 @@ public final class WorkflowKit implements HandlerRegistry {
    */
   public TaskResult result(String id) {
     runUntil(Long.MAX_VALUE, () -> !isOpen(id));
-    TaskView task = view(id);
+    // Only a call that waits gets an end for a clean-up that was not needed.
+    long wait =
+        isOpen(id)
+                || Cleanups.stoppedBefore(id).filter(ledger.state().holds()::isStopping).isPresent()
+            ? 0
+            : 1;
+    TaskView task = find(number -> new Call.Get(number, Task.checkId(id), wait));
     if (!task.status().terminal()) {
       throw new AssertionError(
           "task '%s' can never go on: %s%s".formatted(id, why(task), openTasksBut(id)));

@@ -178,6 +178,12 @@ public sealed interface Call {
   record Progress(long number, String id, long token, Optional<String> progress)
       implements Change {}
 
+  /**
+   * Says that a program no longer works on a claimed task. An open task waits again, and a stopped
+   * one may clean up. From level 2 on.
+   */
+  record GiveBack(long number, String id, long token) implements Change {}
+
   /** Reports the result of a claimed task, or of its latest steps. */
   record Finish(long number, Result result) implements Change {}
 

@@ -144,6 +144,11 @@ public final class TaskCodec {
         (n, in) -> new Call.ReadSteps(n, in.text(), in.i64(), in.i32()));
     forms.add(20, Call.Seal.class, (it, out) -> {}, (n, in) -> new Call.Seal(n));
     forms.add(
+        32,
+        Call.GiveBack.class,
+        (it, out) -> out.text(it.id()).i64(it.token()),
+        (n, in) -> new Call.GiveBack(n, in.text(), in.i64()));
+    forms.add(
         29,
         Call.ListHeld.class,
         (it, out) -> out.texts(it.sessions()).i32(it.limit()),

@@ -107,7 +107,7 @@ public final class Worker {
     if (reports.receive(orders)) {
       orders.awards().forEach(award -> take(award, reports, stop, now));
     }
-    orders.revoked().forEach(it -> find(it).ifPresent(item -> drop(item, stop)));
+    orders.revoked().forEach(it -> find(it).ifPresent(item -> revoke(item, stop)));
     orders.confirmed().forEach(it -> find(it).ifPresent(item -> drop(item, stop)));
     orders.stored().forEach(it -> find(it.run()).ifPresent(item -> stored(item, it, now)));
     orders.recalled().forEach(it -> find(it).ifPresent(item -> giveBack(item, withdraw)));
@@ -153,6 +153,15 @@ public final class Worker {
       } else {
         stop.add(item.id());
       }
+    }
+  }
+
+  private void revoke(HeldTask item, List<AwardId> stop) {
+    // A result may never have reached the ledger.
+    boolean isIdle = item.result.isPresent() || arrived.contains(item.award);
+    drop(item, stop);
+    if (isIdle) {
+      left(item.id());
     }
   }
 
@@ -295,23 +304,35 @@ public final class Worker {
   public void ended(Result result, long nanos, long now) {
     AwardId run = new AwardId(result.id(), result.token());
     held--;
-    running.remove(run);
+    boolean hasStarted = running.remove(run);
     HeldTask item = find(run).orElse(null);
     if (item != null) {
       offer.recordRun(item.award.content().readKind(), result.outcome(), nanos / 1e6, now);
       send(item, result.startedAt(item.startedAt), true, now);
     } else if (result.commands().contains(StepCommand.Store.BEGUN)) {
       // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
-      Result begun =
-          new Result(
-              run.id(),
-              run.token(),
-              0,
-              Outcome.STEP,
-              Bytes.EMPTY,
-              List.of(StepCommand.Store.BEGUN));
-      ledgers.get(LedgerId.numberOf(run.id(), ledgers.size())).add(begun);
+      List<StepCommand> marks =
+          Stream.<StepCommand>of(StepCommand.Store.BEGUN, StepCommand.Store.WORKING)
+              .filter(result.commands()::contains)
+              .toList();
+      ledgerOf(run).add(new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, marks));
+    } else if (!stopping && (!hasStarted || result.outcome() != Outcome.STEP)) {
+      left(run);
     }
+  }
+
+  /**
+   * Records that the last thread of a stopped run has left it, after {@link #ended}. A clean-up may
+   * wait for that.
+   */
+  public void left(AwardId run) {
+    if (find(run).isEmpty()) {
+      ledgerOf(run).add(new Returned(run.id(), run.token(), "its run was stopped"));
+    }
+  }
+
+  private LedgerReports ledgerOf(AwardId run) {
+    return ledgers.get(LedgerId.numberOf(run.id(), ledgers.size()));
   }
 
   /** Records the progress of a run. */

@@ -33,6 +33,7 @@ final class Ranges {
           "POST /v1/work |"
               + " {'worker':'w','kinds':['none'],'results':[{'id':'ended','token':#,'result':1}]}",
           "POST /v1/tasks/{id=ended}/progress | {'token':#}",
+          "POST /v1/tasks/{id=ended}/return | {'token':#}",
           "POST /v1/tasks/{id=ended}/result | {'token':#,'result':1}",
           "GET /v1/tasks/{id=ended}/steps?token=#",
           "GET /v1/tasks/{id=ended}/steps?token=1&from=#",

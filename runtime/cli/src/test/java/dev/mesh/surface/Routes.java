@@ -164,6 +164,7 @@ final class Routes {
     String named = "{'worker':'w','task':'w2','wait':'60s','session':'%s'}".formatted(session());
     token = "{'token':" + peer.ok("POST /v1/work", named).at("/0/token");
     peer.ok("POST /v1/tasks/{id=w2}/result", token + ",'error':'no'}");
+    peer.ok("POST /v1/tasks/{id=w2}/return", token + "}");
     peer.call("POST /v1/tasks/{id=w2}/progress").json(token + "}").expect(409);
   }
 

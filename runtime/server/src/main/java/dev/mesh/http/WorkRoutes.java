@@ -63,6 +63,7 @@ final class WorkRoutes {
             .taking("token", "from")
             .needing(Role.WORK),
         Route.post("/v1/tasks/{id}/progress", this::renew),
+        Route.post("/v1/tasks/{id}/return", this::giveBack),
         Route.post("/v1/tasks/{id}/result", this::result));
   }
 
@@ -149,6 +150,15 @@ final class WorkRoutes {
         .checkHolds(tasks(), id, it.token())
         .thenCompose(held -> claims().renew(id, it.token(), it.progress()))
         .thenApply(view -> JsonResponses.ok(TaskJson.write(view)));
+  }
+
+  private CompletionStage<Response> giveBack(Call call) {
+    String id = call.path("id");
+    long token = Wire.parse("a return", call.json(), Claiming.Return.class).token();
+    return call.caller()
+        .checkHolds(tasks(), id, token)
+        .thenCompose(held -> claims().giveBack(id, token))
+        .thenApply(done -> JsonResponses.ok(JsonResponses.object()));
   }
 
   /** The end of a run, or only its latest steps. */

@@ -49,6 +49,12 @@ final class Awards {
   private static final int MAX_LOSSES = 10;
 
   /**
+   * After so many attempts, a program that gives a task back counts as lost. A handler that calls
+   * {@code exit} stops each of its workers in an orderly way.
+   */
+  private static final int MAX_FREE_ATTEMPTS = 200;
+
+  /**
    * The latest report of a task by its worker, and how often the award was sent again since then.
    */
   private record LastReport(
@@ -148,10 +154,11 @@ final class Awards {
       }
       holders.add(holder.peer());
       long away = away(holder.peer(), present, now);
-      if (present.hasStopped(holder) && away >= STOPPED_AFTER_MILLIS) {
+      boolean isLost = isLost(holder, present, away);
+      if (present.hasStopped(holder) && (isLost || away >= STOPPED_AFTER_MILLIS)) {
         String why = "peer " + holder.peer() + " stopped";
         takeBack(task, false, why);
-      } else if (isLost(holder, present, away)) {
+      } else if (isLost) {
         lose(task);
       } else {
         checkReport(task, holder, now);
@@ -235,6 +242,18 @@ final class Awards {
     }
   }
 
+  /** Takes back a task that a program outside the mesh has stopped working on. */
+  void leftBy(TaskRecord task, Runnable then) {
+    Award award = task.award().orElseThrow();
+    String why = "worker %s has given it back".formatted(award.worker().peer());
+    if (award.attempt() - award.wakeUps() > MAX_FREE_ATTEMPTS) {
+      lose(task, true, why);
+      then.run();
+    } else {
+      giveBack(task.id(), award.token(), false, why, then);
+    }
+  }
+
   /** Takes a task back from a lost peer. */
   private void lose(TaskRecord task) {
     boolean ran = lastReport(task).filter(lastReport -> lastReport.startedAt() > 0).isPresent();
@@ -273,6 +292,11 @@ final class Awards {
    * wait for another worker.
    */
   void giveBack(String id, long token, boolean lost, String why) {
+    giveBack(id, token, lost, why, () -> {});
+  }
+
+  /** Gives a task back, and runs an action when that is committed. */
+  void giveBack(String id, long token, boolean lost, String why, Runnable then) {
     queue.withhold(id);
     Drafts.Draft draft = draftFor(id);
     draft.entry.giveBack(id, token, lost, why);
@@ -282,6 +306,7 @@ final class Awards {
             lastReports.remove(id);
           }
           queue.resumeSoon(id);
+          then.run();
         });
   }
 

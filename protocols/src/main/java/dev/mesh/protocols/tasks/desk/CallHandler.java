@@ -30,6 +30,7 @@ final class CallHandler {
   private final Waiters waiters;
   private final Submissions submissions;
   private final TaskGroupWaiters groupWaiters;
+  private final CleanupWaiters cleanupWaiters;
   private final Timers overdue = new Timers();
   private final Claims claims;
   private final WorkflowCalls workflows;
@@ -47,6 +48,7 @@ final class CallHandler {
     this.submissions = new Submissions(desk, state, parts, waiters);
     this.workflows = new WorkflowCalls(desk, state, parts, submissions);
     this.claims = new Claims(state, parts.queue(), replies::answer);
+    this.cleanupWaiters = new CleanupWaiters(state, this::get);
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
   }
 
@@ -68,12 +70,13 @@ final class CallHandler {
 
   /** Returns whether {@link #tick} has nothing to do while no task is open. */
   boolean isIdle() {
-    return claims.isEmpty();
+    return claims.isEmpty() && cleanupWaiters.isEmpty();
   }
 
   /** Answers the calls whose wait is over. */
   void tick(long now) {
     groupWaiters.tick(now);
+    cleanupWaiters.tick(now);
     claims.assign(now);
     overdue.fire(now, id -> open(id).ifPresent(it -> waiters.answerOverdue(replies.view(it), now)));
   }
@@ -153,6 +156,8 @@ final class CallHandler {
       assign(caller, it);
     } else if (call instanceof Call.Progress it) {
       progress(caller, it);
+    } else if (call instanceof Call.GiveBack it) {
+      workflows.giveBack(caller, it);
     } else if (call instanceof Call.Finish it) {
       workflows.finish(caller, it);
     } else if (call instanceof Call.ListTasks it) {
@@ -198,7 +203,10 @@ final class CallHandler {
   }
 
   private void get(PeerId caller, Call.Get call) {
-    if (call.waitMillis() == 0 || open(call.id()).isEmpty()) {
+    if (call.waits() && cleanupWaiters.isUndecided(call.id())) {
+      cleanupWaiters.add(caller, call, desk.now());
+      return;
+    } else if (call.waitMillis() == 0 || open(call.id()).isEmpty()) {
       replies.find(caller, call, call.id());
       return;
     }
@@ -214,13 +222,32 @@ final class CallHandler {
   }
 
   private void cancel(PeerId caller, Call.Cancel call) {
-    Optional<TaskRow> task = state.findBrief(call.id()).filter(it -> it.record().isOpen());
+    Optional<TaskRow> task = state.findBrief(call.id());
     if (task.isEmpty()) {
       replies.find(caller, call, call.id());
+    } else if (task.get().record().hasFailed()) {
+      cancelFailed(caller, call, state.find(call.id()).orElseThrow());
     } else {
       waiters.add(call.id(), caller, call, true, Long.MAX_VALUE);
       parts.chores().stop(task.get(), Status.CANCELLED, verdict -> {});
     }
+  }
+
+  private void cancelFailed(PeerId caller, Call.Cancel call, TaskRow failed) {
+    if (!state.cleanups().canUndo(failed)) {
+      replies.find(caller, call, call.id());
+      return;
+    }
+    Draft draft = desk.drafts().latestWithParent(failed, 0);
+    draft.entry.cancelFailed(call.id());
+    draft.then(
+        verdict -> {
+          if (open(call.id()).isPresent()) {
+            cancel(caller, call); // a retry came first
+          } else {
+            replies.find(caller, call, call.id());
+          }
+        });
   }
 
   private void getGroup(PeerId caller, Call call, String name, long waitMillis) {

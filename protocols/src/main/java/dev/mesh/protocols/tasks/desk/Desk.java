@@ -437,7 +437,14 @@ public final class Desk {
       report.results().forEach(result -> results.receive(worker, result));
     }
     report.running().forEach(running -> awards.onRunning(worker, running, now()));
-    report.returned().forEach(it -> awards.giveBack(it.id(), it.token(), false, it.why()));
+    for (WorkerReport.Returned it : report.returned()) {
+      awards.giveBack(
+          it.id(),
+          it.token(),
+          false,
+          it.why(),
+          () -> results.runEnded(it.id(), it.token(), () -> {}));
+    }
   }
 
   /** Tells all that wait for a task, or keep something for it, of its committed end. */

@@ -26,6 +26,11 @@ final class Endings {
   private final LedgerState state;
   private List<TaskFaultException> unreported = new ArrayList<>();
 
+  /**
+   * Counts the committed signals. One may reach a task between the draft of its end and that end.
+   */
+  private long signals;
+
   Endings(Desk desk, LedgerState state) {
     this.desk = desk;
     this.state = state;
@@ -43,6 +48,10 @@ final class Endings {
     end(task, token, end, false, then);
   }
 
+  void signalled() {
+    signals++;
+  }
+
   /** Ends a task that may get entries in its history at the same time. */
   void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
     TaskRecord task = row.record();
@@ -50,11 +59,12 @@ final class Endings {
     long copied = end.status() == Status.FAILED ? task.steps().sharedBytes() : 0;
     Draft draft = desk.drafts().latestWithParent(row, end.output().length() + copied);
     draft.entry.end(task.id(), token, end);
+    long signalsBefore = signals;
     draft.then(
         verdict -> {
           then.run(verdict);
           if (verdict == Verdict.DONE) {
-            desk.ended(task, end, hasSteps);
+            desk.ended(task, end, hasSteps || signals != signalsBefore);
           }
         });
   }

@@ -7,9 +7,11 @@ import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.Tries;
+import dev.mesh.protocols.tasks.state.Holds;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -26,12 +28,16 @@ final class Obstacles {
     long retryAt = task.record().tries().notBefore();
     long earliest =
         Math.max(task.spec().notBefore(), retryAt > now.steady() ? retryAt + now.offset() : 0);
+    Optional<Holds.Tally> holds =
+        state.holds().on(task.id()).filter(any -> task.record().award().isEmpty());
     if (task.isAbandoned()) {
       return Optional.of("it is being cancelled with its parent");
     } else if (!task.waits().tasks().isEmpty()) {
       return Optional.of(otherTasks(task));
     } else if (task.sleepsUntil() > now.steady()) {
       return Optional.of(handlerWaits(task.record().steps(), now));
+    } else if (retryAt > now.steady() && holds.isPresent()) {
+      return Optional.of(cleanupWaits(holds.get(), Instant.ofEpochMilli(earliest)));
     } else if (earliest > now.wall()) {
       return Optional.of("it starts at " + Instant.ofEpochMilli(earliest) + " or later");
     } else if (!task.waits().unfit().workers().isEmpty()) {
@@ -46,6 +52,19 @@ final class Obstacles {
         .limit()
         .filter(any -> !state.hasPermitFor(task, now.steady()))
         .map(Obstacles::limit);
+  }
+
+  private static String cleanupWaits(Holds.Tally holds, Instant latest) {
+    List<String> parts = new ArrayList<>();
+    if (holds.runs() > 0) {
+      parts.add(holds.runs() + (holds.runs() == 1 ? " run" : " runs") + " to stop");
+    }
+    if (holds.tasks() > 0) {
+      parts.add(holds.tasks() + (holds.tasks() == 1 ? " child" : " children") + " to clean up");
+    }
+    String what =
+        parts.isEmpty() ? "the cancel to reach all children" : String.join(" and for ", parts);
+    return "it waits for %s, until %s at the latest".formatted(what, latest);
   }
 
   private static String otherTasks(TaskRow task) {

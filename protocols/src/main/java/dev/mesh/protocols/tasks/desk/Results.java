@@ -23,6 +23,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.state.Cleanups;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.ArrayList;
@@ -75,13 +76,26 @@ final class Results {
 
   void receive(WorkerAccount worker, Result result) {
     if (!result.equals(uncommitted.put(result.id(), result))) {
-      write(
+      receive(
           result,
           verdict -> {
             uncommitted.remove(result.id(), result);
             answer(worker, result, verdict);
           });
     }
+  }
+
+  /** Works like {@link #write} for a result that the run itself has sent. */
+  void receive(Result result, AfterCommit then) {
+    write(
+        result,
+        verdict -> {
+          if (verdict == Verdict.DONE || result.outcome() == Outcome.STEP) {
+            then.run(verdict);
+          } else {
+            runEnded(result.id(), result.token(), () -> then.run(verdict));
+          }
+        });
   }
 
   private void answer(WorkerAccount worker, Result result, Verdict verdict) {
@@ -119,10 +133,7 @@ final class Results {
         result.outcome() == Outcome.SUSPENDED
             || result.outcome() == Outcome.CONTINUED
             || !result.commands().stream().allMatch(Results::isState);
-    // A clean-up must not begin because of a report from a run whose steps still work.
-    boolean goesOn =
-        result.outcome() == Outcome.STEP && result.commands().stream().anyMatch(Results::isNote);
-    if (task == null && (!usesSteps || goesOn)) {
+    if (task == null && !usesSteps) {
       then.run(Verdict.STALE);
     } else if (task == null) {
       recordLate(result, then);
@@ -142,10 +153,32 @@ final class Results {
   private void recordLate(Result result, AfterCommit then) {
     long work =
         state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
-    long ofCleanup = state.findBrief(result.id() + ":cleanup").map(TaskRow::bytes).orElse(0);
+    long ofCleanup = state.findBrief(Cleanups.idFor(result.id())).map(TaskRow::bytes).orElse(0);
     Draft draft = desk.drafts().latest(work + ofCleanup);
-    draft.entry.record(result.id(), result.token(), List.of());
+    // A clean-up must not begin because of a report from a run whose steps still work.
+    boolean goesOn =
+        result.outcome() == Outcome.STEP
+            && result.commands().stream().anyMatch(StepCommand::isNote);
+    draft.entry.record(result.id(), result.token(), goesOn ? noEntries() : List.of());
     draft.then(any -> then.run(Verdict.STALE));
+  }
+
+  /** Returns commands that add nothing, and do not pass for the last report of a stopped run. */
+  List<StepCommand> noEntries() {
+    return state.worksInLots() ? List.of(StepCommand.Store.WORKING) : List.of();
+  }
+
+  /** Notes that a run no longer works, if a clean-up may depend on that. Then runs the action. */
+  void runEnded(String id, long token, Runnable then) {
+    Optional<String> waiter = state.holds().waiterForRun(id, token);
+    if (waiter.isEmpty()) {
+      then.run();
+      return;
+    }
+    long ofCleanup = state.findBrief(Cleanups.idFor(waiter.get())).map(TaskRow::bytes).orElse(0);
+    Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + ofCleanup);
+    draft.entry.runEnded(id, token);
+    draft.then(verdict -> then.run());
   }
 
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
@@ -154,7 +187,7 @@ final class Results {
         result.commands().stream()
             .filter(it -> StepNames.isReplacing(it.name()) || !steps.has(it.entry()))
             .toList();
-    List<StepCommand> counted = commands.stream().filter(it -> !isNote(it)).toList();
+    List<StepCommand> counted = commands.stream().filter(it -> !it.isNote()).toList();
     if (result.outcome() != Outcome.SUCCESS && !fit(steps, counted)) {
       String error =
           "the history is full at '%s': a task can have %d steps with %d bytes; store large results elsewhere, or continue the task as new"
@@ -183,10 +216,6 @@ final class Results {
     }
   }
 
-  private static boolean isNote(StepCommand command) {
-    return command.name().startsWith(StepNames.NOTE);
-  }
-
   private static boolean isState(StepCommand command) {
     return command.name().equals(StepNames.STATE);
   }
@@ -208,12 +237,13 @@ final class Results {
     List<List<StepCommand>> parts = new ArrayList<>(1);
     for (List<StepCommand> some :
         StepCommand.split(commands, StepCommand::encodedBytes, bounds.entryBytes())) {
-      parts.addAll(StepCommand.split(some, Results::workOf, bounds.lotBytes()));
+      parts.addAll(StepCommand.split(some, it -> workOf(task, it), bounds.lotBytes()));
     }
     for (int i = 0; i < parts.size(); i++) {
       List<StepCommand> part = parts.get(i);
       boolean isLast = i == parts.size() - 1;
-      Draft draft = desk.drafts().latest(task, part.stream().mapToLong(Results::workOf).sum());
+      Draft draft =
+          desk.drafts().latest(task, part.stream().mapToLong(it -> workOf(task, it)).sum());
       draft.entry.record(result.id(), result.token(), part);
       draft.then(
           verdict -> {
@@ -225,10 +255,12 @@ final class Results {
     }
   }
 
-  private static long workOf(StepCommand command) {
+  private long workOf(TaskRow task, StepCommand command) {
+    Optional<TaskRow> marked =
+        state.children().judgedBy(task.record().steps(), command).flatMap(state::findBrief);
     return command instanceof StepCommand.StartChild it
         ? Submissions.workOf(it.content()) + it.notification().map(Submissions::workOf).orElse(0L)
-        : command.encodedBytes();
+        : (long) command.encodedBytes() + marked.map(TaskRow::weight).orElse(0);
   }
 
   private void conclude(TaskRow task, Result result, AfterCommit then) {
@@ -237,7 +269,7 @@ final class Results {
     if (outcome == Outcome.SUCCESS) {
       end(task, result, Status.COMPLETED, result.output(), then);
     } else if (outcome == Outcome.STEP) {
-      record(task, result, List.of(), then);
+      record(task, result, noEntries(), then);
     } else if (outcome == Outcome.SUSPENDED) {
       suspend(task, result, Wait.fromBytes(result.output()), then);
     } else if (outcome == Outcome.FAILURE && failures < task.spec().retries()) {

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.Cleanups;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
@@ -31,7 +32,29 @@ final class WorkflowCalls {
     this.submissions = submissions;
   }
 
+  /** Sends a signal to its task or, after a cancel, to the clean-up that runs the same handler. */
   void signal(PeerId caller, Call.Signal call) {
+    String id = state.findBrief(call.id()).isPresent() ? call.id() : receiverAfterEnd(call);
+    send(caller, new Call.Signal(call.number(), id, call.name(), call.signalId(), call.value()));
+  }
+
+  /** A signal that is repeated may have let the clean-up end already. */
+  private String receiverAfterEnd(Call.Signal call) {
+    if (!state.worksInLots()) {
+      return call.id();
+    }
+    String entry =
+        call.signalId()
+            .map(it -> StepNames.sent(call.name(), it))
+            .orElse(Step.signalName(call.name()));
+    Cleanups cleanups = state.cleanups();
+    return cleanups
+        .findOpen(call.id())
+        .or(() -> cleanups.findEndedWith(call.id(), entry))
+        .orElse(call.id());
+  }
+
+  private void send(PeerId caller, Call.Signal call) {
     Optional<TaskRow> task = state.findBrief(call.id());
     String kind = task.map(TaskRow::kind).orElse("");
     int bytes = call.value().length();
@@ -46,6 +69,7 @@ final class WorkflowCalls {
     draft.then(
         verdict -> {
           parts.shares().addUncommitted(kind, -bytes);
+          desk.endings().signalled();
           signalled(caller, call, verdict);
         });
   }
@@ -91,6 +115,13 @@ final class WorkflowCalls {
    */
   void finish(PeerId caller, Call.Finish call) {
     Result result = call.result();
+    Optional<String> refusal =
+        runOf(result.id(), result.token())
+            .flatMap(it -> NameChecks.refusal(it.record().steps(), result));
+    if (refusal.isPresent()) {
+      replies.refuse(caller, call, Reason.INVALID, refusal.get());
+      return;
+    }
     long startedAt =
         state
             .heldTask(result.id())
@@ -100,7 +131,7 @@ final class WorkflowCalls {
 
     parts
         .results()
-        .write(
+        .receive(
             result.startedAt(startedAt),
             verdict -> {
               if (result.outcome().isAnsweredWithTask()) {
@@ -113,24 +144,37 @@ final class WorkflowCalls {
             });
   }
 
+  /** Takes a task back from a program that no longer works on it, and answers with the task. */
+  void giveBack(PeerId caller, Call.GiveBack call) {
+    String id = call.id();
+    Runnable then =
+        () -> parts.results().runEnded(id, call.token(), () -> replies.find(caller, call, id));
+    state
+        .heldTask(id)
+        .map(TaskRow::record)
+        .filter(it -> it.accepts(call.token()))
+        .ifPresentOrElse(it -> parts.awards().leftBy(it, then), then);
+  }
+
   /** Answers with a page of the history, which has all timers that are over. */
   void read(PeerId caller, Call.ReadSteps call) {
-    Optional<TaskRow> task = runOf(call).filter(it -> it.record().steps().hasDueTimer(desk.now()));
+    Optional<TaskRow> task =
+        runOf(call.id(), call.token()).filter(it -> it.record().steps().hasDueTimer(desk.now()));
     if (task.isPresent()) {
       Draft draft = desk.drafts().latest(task.get(), 0);
-      draft.entry.record(call.id(), call.token(), List.of());
+      draft.entry.record(call.id(), call.token(), parts.results().noEntries());
       draft.then(verdict -> answerPage(caller, call));
     } else {
       answerPage(caller, call);
     }
   }
 
-  private Optional<TaskRow> runOf(Call.ReadSteps call) {
-    return state.find(call.id()).filter(it -> it.record().accepts(call.token()));
+  private Optional<TaskRow> runOf(String id, long token) {
+    return state.find(id).filter(it -> it.record().accepts(token));
   }
 
   private void answerPage(PeerId caller, Call.ReadSteps call) {
-    runOf(call)
+    runOf(call.id(), call.token())
         .ifPresentOrElse(
             task -> replies.answer(caller, pageOf(task.record(), call)),
             () -> refuseRun(caller, call, call.id(), call.token()));

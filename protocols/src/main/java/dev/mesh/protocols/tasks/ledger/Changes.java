@@ -60,6 +60,12 @@ public interface Changes {
    */
   Verdict giveBack(String id, long token, boolean lost, String why);
 
+  /** Records that nothing works any more in the last run of a stopped task. From level 2 on. */
+  Verdict runEnded(String id, long token);
+
+  /** Cancels a failed workflow, so that it cleans up. From level 2 on. */
+  Verdict cancelFailed(String id);
+
   /** Stores a finished step. Only entries of data format 4 have this change. */
   Verdict step(String id, long token, Step step);
 
@@ -105,7 +111,7 @@ public interface Changes {
    */
   Verdict forget(int firstKept, int firstKnown);
 
-  /** Deletes some rows of task groups and limits that are over. */
+  /** Deletes some rows of task groups, limits and stopped runs that are over. */
   Verdict sweep();
 
   /** Ends the current page of ended tasks if it has this number. */

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.ledger;
 
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.AWARD;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.BOUND_RESULTS;
+import static dev.mesh.protocols.tasks.ledger.LedgerEntry.CANCEL_FAILED;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.CANCEL_GROUP;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.CONTINUE;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.DELIVER;
@@ -23,6 +24,7 @@ import static dev.mesh.protocols.tasks.ledger.LedgerEntry.REOPEN;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.REOPEN_BY_ID;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.RETRY;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.RETURN;
+import static dev.mesh.protocols.tasks.ledger.LedgerEntry.RUN_ENDED;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SEAL;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SHELVE;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SIGNAL;
@@ -98,6 +100,8 @@ final class EntryReader {
         Step signal = Step.readFrom(in);
         yield with(in.text(), (to, signalId) -> to.queueSignal(id, signal, signalId));
       }
+      case RUN_ENDED -> with(in.i64(), (to, token) -> to.runEnded(id, token));
+      case CANCEL_FAILED -> to -> to.cancelFailed(id);
       case OFFER_AGAIN -> to -> to.offerAgain(id);
       case REOPEN -> {
         TaskRecord failed = TaskRecord.fromBytes(in.bytes());

@@ -54,6 +54,8 @@ public final class LedgerEntry {
   static final int CANCEL_GROUP = 30;
   static final int GROUP_CANCELLED = 31;
   static final int BOUND_RESULTS = 32;
+  static final int RUN_ENDED = 33;
+  static final int CANCEL_FAILED = 34;
 
   /** The first byte of a stamped entry. An unstamped one begins with its time, and so with 0. */
   static final int STAMPED = 1;
@@ -159,6 +161,14 @@ public final class LedgerEntry {
 
   public void passOn(String id, long token, String why) {
     begin(PASS_ON, id).i64(token).text(why);
+  }
+
+  public void runEnded(String id, long token) {
+    begin(RUN_ENDED, id).i64(token);
+  }
+
+  public void cancelFailed(String id) {
+    begin(CANCEL_FAILED, id);
   }
 
   public void offerAgain(String id) {

@@ -26,6 +26,9 @@ public sealed interface StepCommand {
   record Store(String name, Bytes value) implements StepCommand {
     /** Says that the first step may have had an effect. */
     public static final Store BEGUN = new Store(StepNames.BEGUN, Bytes.EMPTY);
+
+    /** Says that steps of the run may still work. From level 2 on. */
+    public static final Store WORKING = new Store(StepNames.WORKING, Bytes.EMPTY);
   }
 
   /** Starts a timer, whose end becomes the entry {@code name}. */
@@ -49,6 +52,10 @@ public sealed interface StepCommand {
   record RefuseChild(String name, String check, String why) implements StepCommand {}
 
   String name();
+
+  default boolean isNote() {
+    return name().startsWith(StepNames.NOTE);
+  }
 
   /** Returns the name of the entry that the command adds. */
   default String entry() {

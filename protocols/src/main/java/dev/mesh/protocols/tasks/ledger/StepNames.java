@@ -28,6 +28,9 @@ import java.util.List;
  *   <tr><td>ended:X</td><td>ledger</td><td>why that task has no result; none once it is retried</td></tr>
  *   <tr><td>unkept:X</td><td>ledger</td><td>none; that task has completed, but its result is not kept</td></tr>
  *   <tr><td>retried:</td><td>ledger</td><td>none; a manual retry. The last one counts</td></tr>
+ *   <tr><td>handled:</td><td>ledger</td><td>the id of the parent that has gone on from this task's failure</td></tr>
+ *   <tr><td>sibling:ID</td><td>ledger</td><td>the ids under which this task has asked for the predecessor ID</td></tr>
+ *   <tr><td>untaken:NAME</td><td>ledger</td><td>in an ended task, how many signals of that name have no mark</td></tr>
  *   <tr><td>cancel:</td><td>ledger</td><td>the id of the task that this one cleans up after</td></tr>
  *   <tr><td>cleanup:</td><td>ledger</td><td>the id of the task that cleans up after this one</td></tr>
  *   <tr><td>earlier:ID</td><td>ledger</td><td>none; at level 1, a child from before the task was continued</td></tr>
@@ -62,6 +65,9 @@ public final class StepNames {
   public static final String SENT = "sent:";
   public static final String UNKEPT = "unkept:";
   public static final String RETRIED = "retried:";
+  public static final String HANDLED = "handled:";
+  public static final String SIBLING = "sibling:";
+  public static final String UNTAKEN = "untaken:";
   public static final String NOTE = "note:";
   public static final String TYPES = NOTE + "types";
 
@@ -91,6 +97,7 @@ public final class StepNames {
           UPGRADED,
           UNKEPT,
           RETRIED,
+          SIBLING,
           NOTE);
 
   /** Who writes an entry. Each author has room of its own in a history. */

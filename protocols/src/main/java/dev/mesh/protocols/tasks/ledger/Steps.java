@@ -179,6 +179,11 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return list().count(Author.HANDLER) > (has(StepNames.STATE) ? 1 : 0);
   }
 
+  /** Returns whether the history has a signal, or the id of one. */
+  public boolean hasSignals() {
+    return list().count(Author.SENDER) > 0;
+  }
+
   /** Returns whether an author has room for so many more entries with so many bytes. */
   public boolean hasRoom(Author author, int entries, int bytes, LedgerBounds bounds) {
     int used = list().bytes(author) + (author == Author.LEDGER ? sharedBytes() : 0);
@@ -237,6 +242,12 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   /** Returns the history with {@code step} added, which hides any entry with the same name. */
   public Steps plus(Step step) {
     return new Steps(list().plus(step), awaits, until);
+  }
+
+  /** Returns the history without the entries whose names begin with {@code prefix}. */
+  public Steps without(String prefix) {
+    List<Step> others = finished.stream().filter(it -> !it.name().startsWith(prefix)).toList();
+    return others.size() == finished.size() ? this : new Steps(others, awaits, until);
   }
 
   /** Returns the history with a published state or a note in the place of the previous one. */

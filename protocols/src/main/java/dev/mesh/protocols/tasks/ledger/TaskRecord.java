@@ -190,6 +190,11 @@ public record TaskRecord(
     return with(award.map(last -> last.with(state)), next, steps);
   }
 
+  /** Returns the record with no lost worker counted against the task. */
+  public TaskRecord withoutLosses() {
+    return tries.losses() == 0 ? this : with(award, tries.withoutLosses(), steps);
+  }
+
   /** Returns the record with one more finished step. */
   public TaskRecord stepped(Step step) {
     return with(award, tries, steps.with(step));
@@ -288,6 +293,15 @@ public record TaskRecord(
             ? Tries.NONE
             : withLastAttempt(award.get(), end.get()).retried(submittedAt, now);
     return new TaskRecord(id, content, newOrder, now, last, next, steps, Optional.empty());
+  }
+
+  /**
+   * Returns the record of a failed task that is about to end in another way. Its error is a note.
+   */
+  public TaskRecord withoutEnd() {
+    Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
+    Tries next = award.map(it -> withLastAttempt(it, end.orElseThrow())).orElse(tries);
+    return new TaskRecord(id, content, order, submittedAt, last, next, steps, Optional.empty());
   }
 
   private Tries withLastAttempt(Award last, End how) {

@@ -74,9 +74,13 @@ public record TaskSpec(
 
   /** Returns the spec of a task that waits for any end of one other task. */
   public TaskSpec afterAny(String task) {
-    Predecessors only = new Predecessors(List.of(task), true);
+    return with(new Predecessors(List.of(task), true));
+  }
+
+  /** Returns the spec with other predecessors. */
+  public TaskSpec with(Predecessors others) {
     return new TaskSpec(
-        requirement, priority, attempts, notBefore, deadline, only, limit, group, metadata);
+        requirement, priority, attempts, notBefore, deadline, others, limit, group, metadata);
   }
 
   /** Returns the spec of the task that cleans up after this one. It is due at once. */

@@ -10,7 +10,8 @@ import java.util.List;
  * The attempts of a task that have ended before its latest one. Immutable.
  *
  * @param failures the number of times that the handler has failed, since the last manual retry
- * @param losses the number of workers that were lost while they ran the task, since then
+ * @param losses the number of workers that were lost while they ran the task, since then or since
+ *     its latest new step
  * @param notBefore the earliest time of the next award, by the steady clock of {@link Stamp}; 0 if
  *     it may happen at once
  * @param notes at most {@value #MAX_NOTES}, oldest first: the first {@value #FIRST_NOTES}, and the
@@ -102,6 +103,10 @@ public record Tries(
     all.add(last.with(last.text(), now));
     long first = firstSubmittedAt == 0 ? submittedAt : firstSubmittedAt;
     return new Tries(0, 0, 0, List.copyOf(all), dropped, first);
+  }
+
+  Tries withoutLosses() {
+    return new Tries(failures, 0, notBefore, notes, dropped, firstSubmittedAt);
   }
 
   Tries withWaitMoved(long millis) {

@@ -57,7 +57,13 @@ public enum Table {
   /** By the same: how many tasks share that result. */
   SHARERS(42),
   /** By name: the task groups that are being cancelled. */
-  CANCELS(43);
+  CANCELS(43),
+  /** By id: a task, or its stopped run, that holds a clean-up back. */
+  HOLDS(44),
+  /** By task: the holds on its clean-up. */
+  HOLD_TALLIES(45),
+  /** By time and id: when the hold of a run is over. */
+  HOLD_ENDS(46);
 
   private final byte code;
 

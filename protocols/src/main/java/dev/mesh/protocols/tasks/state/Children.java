@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
@@ -133,7 +134,10 @@ public final class Children {
   /** Begins to hand the children of a stopped task over. */
   void stopped(TaskRow parent, String heir) {
     Consumer<Started.Child> handOver =
-        child -> state.find(child.id()).ifPresent(it -> handOver(it, heir, child.isDetached()));
+        child ->
+            state
+                .find(child.id())
+                .ifPresent(it -> handOver(it, parent.id(), heir, child.isDetached()));
     if (!entry.worksInLots()) {
       checked(parent).forEach(handOver);
       return;
@@ -175,6 +179,42 @@ public final class Children {
   /** Returns the task that gets the end of a child, also if the child is not settled yet. */
   public Optional<String> parentOf(TaskRow child) {
     return child.ties().owner().map(it -> heirOf(it.parent()).orElse(it.parent()));
+  }
+
+  /** Returns the task whose clean-up must wait for a settled child; empty for a detached child. */
+  Optional<String> attachedTo(TaskRow child) {
+    Optional<Owner> owner = child.ties().owner();
+    Optional<TaskRow> parent = owner.flatMap(it -> state.find(it.parent()));
+    if (parent.isEmpty()) {
+      return Optional.empty();
+    }
+    String id = parent.get().id();
+    Steps steps = parent.get().record().steps();
+    boolean isAttached =
+        child.isAbandoned()
+            || rows.get(childrenOf(id).endingIn(child.id())).isPresent()
+            || startOf(steps, owner.get().step())
+                .filter(it -> it.id().equals(child.id()) && !it.isDetached())
+                .isPresent();
+    return Optional.of(Workflows.handlerId(id, steps)).filter(any -> isAttached);
+  }
+
+  private static Optional<Started.Child> startOf(Steps history, String name) {
+    return history
+        .find(StepNames.START + name)
+        .filter(Started.Child::isStoredIn)
+        .map(Started.Child::of);
+  }
+
+  /** Returns the id of the child whose failure a command stores, or takes back. */
+  public Optional<String> judgedBy(Steps history, StepCommand command) {
+    Optional<String> name = Optional.empty();
+    if (command.name().startsWith(StepNames.FAILED)) {
+      name = Optional.of(command.name().substring(StepNames.FAILED.length()));
+    } else if (command instanceof StepCommand.Store it && it.name().equals(StepNames.UNDO)) {
+      name = Optional.of(it.value().asUtf8());
+    }
+    return name.flatMap(it -> startOf(history, it)).map(Started.Child::id);
   }
 
   /** Returns the id of the child that the latest entry has started for an entry of its parent. */
@@ -221,14 +261,28 @@ public final class Children {
       return task;
     }
     rows.delete(key);
-    handOver(task, heir.get(), new BinaryReader(row.get()).flag());
+    handOver(task, parent, heir.get(), new BinaryReader(row.get()).flag());
     return settled(state.find(task.id()).orElseThrow()); // the heir may be stopped by now
   }
 
-  private void handOver(TaskRow child, String heir, boolean isDetached) {
+  private void handOver(TaskRow child, String parent, String heir, boolean isDetached) {
     String step = child.ties().owner().map(Owner::step).orElse(StepNames.RUN);
     boolean isCancelled = child.record().isOpen() && !isDetached;
-    state.replace(child, child.ownedBy(new Owner(heir, step, isCancelled)));
+    TaskRow next = child.ownedBy(new Owner(heir, step, isCancelled));
+    if (entry.worksInLots() && child.record().hasFailed() && !isDetached) {
+      state.replaceKept(child, handled(next, parent)); // it must not run after the clean-up
+    } else {
+      state.replace(child, next);
+    }
+    if (isCancelled && entry.worksInLots() && !heir.equals(parent)) {
+      state.holds.addTask(parent, child.id());
+    }
+  }
+
+  /** Returns a child with the mark that its parent has gone on from its failure. */
+  TaskRow handled(TaskRow child, String parent) {
+    Step mark = new Step(StepNames.HANDLED, entry.wall(), Bytes.utf8(parent));
+    return child.with(child.record().steps().with(mark));
   }
 
   // ---- work for later entries
@@ -256,6 +310,7 @@ public final class Children {
         estates.put(parent, new Estate(estate.heir(), last).toBytes());
       } else {
         estates.remove(parent);
+        state.holds.estateSettled(parent);
         entry.charge(LedgerBounds.TOUCH_BYTES);
       }
     }

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ended.PageSummary;
 import dev.mesh.protocols.tasks.ledger.Changes;
@@ -41,6 +42,7 @@ import java.util.function.UnaryOperator;
  *       {@link #continueAsNew}</td><td>waiting</td></tr>
  *   <tr><td>waiting, held</td><td>{@link #end}</td><td>failed, or ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
+ *   <tr><td>failed</td><td>{@link #cancelFailed}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
  *   <tr><td>ended on a page</td><td>{@link #forget}</td><td>known by its id, later unknown</td></tr>
  * </table>
@@ -181,6 +183,38 @@ final class LedgerRules implements Changes {
     return Verdict.DONE;
   }
 
+  @Override
+  public Verdict cancelFailed(String id) {
+    TaskRow failed =
+        state.find(id).filter(state.cleanups::canUndo).map(state.children::settled).orElse(null);
+    if (failed == null) {
+      return Verdict.STALE;
+    }
+    End end = new End(Status.CANCELLED, Bytes.EMPTY, 0, entry.wall());
+    int page = state.ended.number();
+    TaskRow task = failed.with(failed.record().withoutEnd());
+    TaskRecord record =
+        state.workflows.ended(task.with(task.record().steps().without(StepNames.UNTAKEN)), end);
+    state.failures.remove(failed);
+    state.moveToPage(failed, failed.moved(record, entry.steady(), page));
+    state.groups.update(
+        failed, -1, it -> withoutFailure(it).plusEnded(Status.CANCELLED, 1).endingOn(page));
+    state.ended.add(record, failed.kind(), entry.steady());
+    state.watchers.opened(id);
+    state.watchers.ended(failed, end);
+    return Verdict.DONE;
+  }
+
+  /** Data format 4 may have dropped the counts of a group that still has a failed task. */
+  private static TaskGroup withoutFailure(TaskGroup group) {
+    return group.plusEnded(Status.FAILED, group.equals(TaskGroup.EMPTY) ? 0 : -1);
+  }
+
+  @Override
+  public Verdict runEnded(String id, long token) {
+    return state.cleanups.runEnded(id, token) ? Verdict.DONE : Verdict.STALE;
+  }
+
   /** Lets a task run again in place of an end, see {@link Notes#withLateSignal}. */
   private boolean runsAgainForSignal(TaskRow task) {
     TaskRecord waiting = task.record().waiting(Award.State.SUSPENDED, task.record().tries());
@@ -249,7 +283,7 @@ final class LedgerRules implements Changes {
   public Verdict record(String id, long token, List<StepCommand> commands) {
     Optional<TaskRow> task = accepting(id, token);
     if (task.isEmpty()) {
-      state.workflows.reportedLate(id, token);
+      state.cleanups.reportedLate(id, token, commands.stream().anyMatch(StepCommand::isNote));
     }
     return change(task, it -> state.workflows.carryOut(it.fit(), commands));
   }
@@ -317,7 +351,7 @@ final class LedgerRules implements Changes {
     }
     TaskRecord again = record.orElse(source.get().record()).reopened(state.order++, entry.wall());
     again = entry.isStamped ? again : again.waiting(Award.State.FAILED, Tries.NONE);
-    TaskRow task = source.get().moved(again, entry.steady(), 0).fit();
+    TaskRow task = state.workflows.retried(source.get().moved(again, entry.steady(), 0).fit());
     task = state.dependencies.await(task, task.waits().tasks());
     state.watchers.opened(id);
     if (failed.isPresent()) {
@@ -326,10 +360,7 @@ final class LedgerRules implements Changes {
     } else {
       state.add(task);
     }
-    state.groups.update(
-        task,
-        failed.isPresent() ? -1 : 0,
-        it -> it.plusOpen(1).plusEnded(Status.FAILED, it.equals(TaskGroup.EMPTY) ? 0 : -1));
+    state.groups.update(task, failed.isPresent() ? -1 : 0, it -> withoutFailure(it).plusOpen(1));
     state.countOpened(task);
     state.workflows.reopened(task);
     return Verdict.DONE;
@@ -366,6 +397,7 @@ final class LedgerRules implements Changes {
   public Verdict sweep() {
     state.groups.sweep(state.bounds.lot());
     state.limits.sweep(state.bounds.lot());
+    state.holds.sweep();
     return Verdict.DONE;
   }
 

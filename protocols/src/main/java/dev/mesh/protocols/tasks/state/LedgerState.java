@@ -40,8 +40,9 @@ import java.util.function.Consumer;
  *   <li>when a waiting task is due: {@link TaskRow#turn};
  *   <li>waiting for other tasks: {@link Dependencies}, {@link Watchers}; for permits: {@link
  *       Limits};
- *   <li>children, cancels and continuing as new: {@link Workflows}, {@link Children}; signals:
- *       {@link Signals};
+ *   <li>children and continuing as new: {@link Workflows}, {@link Children}; signals: {@link
+ *       Signals};
+ *   <li>cancels: {@link Cleanups}, {@link Holds};
  *   <li>what is in the heap: {@link TaskTable};
  *   <li>lists: {@link TaskLists};
  *   <li>what always holds: {@link Invariants}.
@@ -74,6 +75,8 @@ public final class LedgerState {
   final SharedResults shared;
   final Children children;
   final Workflows workflows;
+  final Cleanups cleanups;
+  final Holds holds;
   private final EntryFrame frame;
 
   /** The number of tasks that the ledger has accepted. */
@@ -109,6 +112,8 @@ public final class LedgerState {
     shared = new SharedResults(this);
     children = new Children(this);
     workflows = new Workflows(this);
+    cleanups = new Cleanups(this);
+    holds = new Holds(this);
     frame = new EntryFrame(this);
   }
 
@@ -154,6 +159,15 @@ public final class LedgerState {
         entry.steady());
   }
 
+  /** Returns the wanted id or, if another task has that one, a variant of it. */
+  String freeId(String wanted) {
+    String id = wanted;
+    for (long number = order; isKnown(id); number++) {
+      id = wanted + "." + number;
+    }
+    return id;
+  }
+
   /** Returns a predecessor of a task that this ledger would keep, and does not know. */
   Optional<String> unknownPredecessor(TaskRow task) {
     for (String other : task.spec().after().tasks()) {
@@ -190,6 +204,15 @@ public final class LedgerState {
     TaskRow after = markedIfOld(given);
     tasks.replace(before, completed(Optional.of(before), after));
     count(before, after);
+  }
+
+  /** Replaces a task that may have failed, and so has its size among the {@link Failures}. */
+  void replaceKept(TaskRow before, TaskRow after) {
+    replace(before, after);
+    if (before.record().hasFailed()) {
+      failures.remove(before);
+      failures.add(after);
+    }
   }
 
   /** Removes a task that has ended, and whose record goes to a page. */
@@ -341,6 +364,14 @@ public final class LedgerState {
     return children;
   }
 
+  public Cleanups cleanups() {
+    return cleanups;
+  }
+
+  public Holds holds() {
+    return holds;
+  }
+
   public SharedResults shared() {
     return shared;
   }
@@ -377,7 +408,9 @@ public final class LedgerState {
 
   /** Returns whether {@link Changes#sweep} would delete something at this steady time. */
   public boolean needsSweep(long now) {
-    return !groups.over(1).isEmpty() || !limits.over(now, 1).isEmpty();
+    return !groups.over(1).isEmpty()
+        || !limits.over(now, 1).isEmpty()
+        || !holds.over(now, 1).isEmpty();
   }
 
   /** Sets the listener to the lines, and tells it the places of the tasks in the heap. */

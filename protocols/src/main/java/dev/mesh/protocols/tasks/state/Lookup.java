@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Answer.TaskView;
@@ -39,15 +40,37 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       return of(task.isOpen() ? found(call, view) : ended(call, task));
     }
     int number = state.ended().pageOf(id);
-    if (number == EndedTasks.UNKNOWN && state.isKnown(id)) {
-      return of(gone(call, id));
-    } else if (number == EndedTasks.UNKNOWN) {
-      return of(
-          new Answer.Refused(call.number(), Reason.NOT_FOUND, "there is no task '" + id + "'"));
+    if (number == EndedTasks.UNKNOWN) {
+      return state.isKnown(id) ? of(gone(call, id)) : unknown(state, call, id);
     }
     Page page = state.ended().page(number);
     return new Lookup(
         () -> page.find(id).map(task -> ended(call, task)).orElseGet(() -> gone(call, id)),
+        !page.isInHeap());
+  }
+
+  /** Lets callers wait for the clean-up of any stopped task, see {@link Cleanups#standIn}. */
+  private static Lookup unknown(LedgerState state, Call call, String id) {
+    Answer none =
+        new Answer.Refused(call.number(), Reason.NOT_FOUND, "there is no task '" + id + "'");
+    Optional<String> stopped =
+        Cleanups.stoppedBefore(id)
+            .filter(it -> call instanceof Call.Get && state.worksInLots())
+            .filter(it -> state.findBrief(it).isEmpty());
+    boolean isOpen = stopped.filter(state.holds::isStopping).isPresent();
+    if (stopped.isEmpty() || !(isOpen || call.waits())) {
+      return of(none);
+    }
+    Optional<String> why =
+        Optional.of("it waits for the run of task '%s' to stop".formatted(stopped.get()))
+            .filter(any -> isOpen);
+    Page page = state.ended().page(state.ended().pageOf(stopped.get()));
+    return new Lookup(
+        () ->
+            page.find(stopped.get())
+                .flatMap(it -> Cleanups.standIn(it, isOpen))
+                .map(it -> found(call, new TaskView(it, 0, Optional.empty(), why, WaitCode.OTHER)))
+                .orElse(none),
         !page.isInHeap());
   }
 

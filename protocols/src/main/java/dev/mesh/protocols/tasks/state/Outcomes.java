@@ -42,15 +42,25 @@ public final class Outcomes {
           .map(it -> task.with(task.record().stepped(report(it))))
           .orElse(task);
     }
-    String name = StepNames.AFTER + other;
+    TaskRow informed = task;
+    for (String asked : Siblings.askedFor(task.record().steps(), other)) {
+      informed = informed.with(withOutcome(informed, StepNames.AFTER + asked, letter, state));
+    }
+    return informed;
+  }
+
+  private static Steps withOutcome(
+      TaskRow task, String name, Letter.Ended letter, LedgerState state) {
+    String other = letter.task();
     long now = state.entry.wall();
     Steps steps = task.record().steps();
-    String why =
-        letter.completed() ? "was no longer kept (mesh.tasks.retention)" : "did not complete";
-    return task.with(
-        letter.result().isPresent()
-            ? withResultOf(task, other, new Step(name, now, letter.result().get()), state)
-            : steps.plus(failure(name, now, "task '%s' %s".formatted(other, why))));
+    if (letter.result().isPresent()) {
+      return withResultOf(task, other, new Step(name, now, letter.result().get()), state);
+    } else if (letter.completed()) {
+      String error = "task '%s' was no longer kept (mesh.tasks.retention)".formatted(other);
+      return withUnkept(steps, name, now, error, state);
+    }
+    return steps.plus(failure(name, now, "task '%s' did not complete".formatted(other)));
   }
 
   /** Returns the history of a successor with a result. Open tasks share a large result. */
@@ -60,20 +70,16 @@ public final class Outcomes {
         || !task.record().isOpen()
         || result.result().length() <= Math.max(SharedValue.MIN_BYTES, state.bounds.copiedBytes())
         || !fits(steps, result, state.bounds)) {
-      return withResult(steps, other, result, state.bounds);
+      return withResult(steps, other, result, state);
     }
     String error =
         "task '%s' has completed, but the disk had no room for its result of %d bytes; submit its successor again under a new id, when fewer tasks of kind '%s' wait or the mesh has more space (mesh.tasks.max-open-bytes)";
-    return steps.plus(
-        state
-            .shared
-            .share(task.kind(), result)
-            .orElseGet(
-                () ->
-                    failure(
-                        result.name(),
-                        result.at(),
-                        error.formatted(other, result.result().length(), task.kind()))));
+    String why = error.formatted(other, result.result().length(), task.kind());
+    return state
+        .shared
+        .share(task.kind(), result)
+        .map(steps::plus)
+        .orElseGet(() -> withUnkept(steps, result.name(), result.at(), why, state));
   }
 
   private static boolean fits(Steps steps, Step result, LedgerBounds bounds) {
@@ -81,11 +87,11 @@ public final class Outcomes {
   }
 
   /** Returns a history with the end of a child as the entry {@code name}. */
-  static Steps withEnd(Steps steps, String name, TaskRecord child, LedgerBounds bounds) {
+  static Steps withEnd(Steps steps, String name, TaskRecord child, LedgerState state) {
     End end = child.end().orElseThrow();
     if (end.status() == Status.COMPLETED) {
       String peer = child.award().map(it -> it.worker().peer().value()).orElse("");
-      return withResult(steps, child.id(), new Step(name, end.at(), end.output(), peer), bounds);
+      return withResult(steps, child.id(), new Step(name, end.at(), end.output(), peer), state);
     }
     String error = "task '%s' has ended as %s".formatted(child.id(), status(end));
     if (end.status() == Status.FAILED) {
@@ -95,14 +101,21 @@ public final class Outcomes {
     return steps.plus(failure(name, end.at(), error));
   }
 
-  private static Steps withResult(Steps steps, String task, Step result, LedgerBounds bounds) {
-    if (fits(steps, result, bounds)) {
+  private static Steps withResult(Steps steps, String task, Step result, LedgerState state) {
+    if (fits(steps, result, state.bounds)) {
       return steps.with(result);
     }
     String error =
         "task '%s' has completed, but its result of %d bytes does not fit: a task can keep %d bytes of other tasks' results; store large results elsewhere and return their names"
-            .formatted(task, result.result().length(), bounds.historyBytes());
-    return steps.plus(failure(result.name(), result.at(), error));
+            .formatted(task, result.result().length(), state.bounds.historyBytes());
+    return withUnkept(steps, result.name(), result.at(), error, state);
+  }
+
+  /** Returns a history that says that a task has completed, and why its result is missing. */
+  private static Steps withUnkept(
+      Steps steps, String name, long at, String why, LedgerState state) {
+    Step mark = new Step(StepNames.UNKEPT + name, at, Bytes.EMPTY);
+    return (state.entry.worksInLots() ? steps.plus(mark) : steps).plus(failure(name, at, why));
   }
 
   /** Returns the entry that says why there is no entry {@code name}. */

@@ -52,6 +52,7 @@ public final class Redistribution {
     copyPages();
     sources.forEach(this::copyTasks);
     sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
+    sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));
     sources.forEach(this::copyGroups);
     target.store();
   }

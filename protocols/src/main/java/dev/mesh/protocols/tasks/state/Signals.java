@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,9 @@ import java.util.zip.CRC32C;
 final class Signals {
   /** How many ids of signals a task remembers when it is continued as new. */
   private static final int KEPT_IDS = 1_000;
+
+  /** An ended task counts its untaken signals for so many names, and the others together. */
+  private static final int MAX_UNTAKEN_NAMES = 20;
 
   // The limits of data format 4, whose entries must keep their verdicts.
   private static final int OLD_MAX = 1_000;
@@ -108,5 +112,33 @@ final class Signals {
     int kept = Math.min(ids.size(), left.size() + KEPT_IDS);
     left.addAll(ids.subList(ids.size() - kept, ids.size()));
     return left;
+  }
+
+  /** Returns, for each name, the last of these signals that the history has. */
+  static List<String> lastOf(Steps steps, List<String> taken) {
+    Set<String> named = new HashSet<>(taken);
+    Map<String, String> last = new LinkedHashMap<>();
+    steps.finished().stream()
+        .map(Step::name)
+        .filter(named::contains)
+        .forEach(it -> last.put(StepNames.signalOf(it), it));
+    return List.copyOf(last.values());
+  }
+
+  /** Returns the history of an ended task with the numbers of the signals that it has not taken. */
+  static Steps withUntaken(Steps steps, long now) {
+    Map<String, Integer> counts = new LinkedHashMap<>();
+    for (Step step : steps.finished()) {
+      if (step.isSignal() && !steps.has(StepNames.TAKEN + step.name())) {
+        String name = StepNames.signalOf(step.name());
+        boolean isNamed = counts.containsKey(name) || counts.size() < MAX_UNTAKEN_NAMES;
+        counts.merge(isNamed ? name : "", 1, Integer::sum);
+      }
+    }
+    List<Step> marks = new ArrayList<>();
+    counts.forEach(
+        (name, count) ->
+            marks.add(new Step(StepNames.UNTAKEN + name, now, Bytes.utf8("" + count))));
+    return plus(steps, marks);
   }
 }

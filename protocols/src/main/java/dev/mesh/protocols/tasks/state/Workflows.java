@@ -21,21 +21,11 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The rules for tasks with durable steps: what the commands of a handler do, how the end of a child
- * gets into its parent's history, and what follows from a cancel.
- *
- * <p>A cancelled task ends at once. If its handler has begun with steps, another task takes over
- * the history, and lets the handler clean up. A child is in its parent's ledger, so one change
- * updates both. {@link Children} passes a cancel on.
+ * The rules for tasks with durable steps: what the commands of a handler do, and how the end of a
+ * child gets into its parent's history. A child is in its parent's ledger, so one change updates
+ * both. {@link Cleanups} has what follows from a cancel.
  */
 final class Workflows {
-  private static final String CLEANUP_SUFFIX = ":cleanup";
-
-  /**
-   * How long a clean-up waits for the stopped run, so that it does not overtake that run's step.
-   */
-  private static final long STOP_MILLIS = 30_000;
-
   /** The longest id of a child. An id that the ledger derives from it stays below 250. */
   private static final int MAX_ID = 220;
 
@@ -53,7 +43,12 @@ final class Workflows {
   TaskRow carryOut(TaskRow task, List<StepCommand> commands) {
     String worker = task.record().award().orElseThrow().worker().peer().value();
     Steps steps = task.record().steps().withDueTimers(entry.stamp);
+    boolean hasAdvanced = false;
     for (StepCommand command : commands) {
+      if (entry.worksInLots()) {
+        hasAdvanced = hasAdvanced || isProgress(steps, command);
+        markHandled(task, steps, command);
+      }
       steps = Notes.before(steps, command.entry());
       if (command instanceof StepCommand.Store it) {
         steps = Notes.stored(steps, new Step(it.name(), entry.wall(), it.value(), worker));
@@ -61,7 +56,15 @@ final class Workflows {
         steps = start(task, steps, command);
       }
     }
-    return task.with(steps);
+    TaskRecord record = task.record();
+    return (hasAdvanced ? task.with(record.withoutLosses()) : task).with(steps);
+  }
+
+  /** A task that gets further is not what has killed its earlier workers. */
+  private static boolean isProgress(Steps steps, StepCommand command) {
+    return StepNames.mustBeReplayed(command.entry())
+        && !command.entry().startsWith(StepNames.UNSEEN)
+        && !steps.has(command.entry());
   }
 
   private Steps start(TaskRow task, Steps steps, StepCommand command) {
@@ -72,13 +75,13 @@ final class Workflows {
     String id = StepNames.childId(task.id(), command.name());
     if (command instanceof StepCommand.RefuseChild it) {
       // A child from before a fresh start may have the id, and must not pass for this one.
-      String unused = entry.worksInLots() ? freeId(id) : id;
+      String unused = entry.worksInLots() ? state.freeId(id) : id;
       return refused(steps, it.name(), new Started.Child(unused, it.check(), true), it.why());
     }
     StepCommand.StartChild it = (StepCommand.StartChild) command;
     return isFromOldRun(id, task, it)
         ? adopt(task.id(), steps, it.name(), new Started.Child(id, it.check(), it.isDetached()))
-        : submit(task, steps, it, freeId(id));
+        : submit(task, steps, it, state.freeId(id));
   }
 
   /** A handler of data format 4 has submitted its children as tasks without an owner. */
@@ -96,15 +99,6 @@ final class Workflows {
         .isPresent();
   }
 
-  /** Returns the wanted id or, if another task has that one, a variant of it. */
-  private String freeId(String wanted) {
-    String id = wanted;
-    for (long number = state.order; state.isKnown(id); number++) {
-      id = wanted + "." + number;
-    }
-    return id;
-  }
-
   private Steps submit(TaskRow parent, Steps steps, StepCommand.StartChild command, String id) {
     Started.Child child = new Started.Child(id, command.check(), command.isDetached());
     if (id.length() > MAX_ID) {
@@ -114,7 +108,7 @@ final class Workflows {
           child,
           "its id is too long; give its parent or itself a shorter name");
     }
-    TaskRow task = state.newTask(id, command.content());
+    TaskRow task = Siblings.newChild(state, parent.id(), steps, id, command.content());
     Optional<String> unknown = state.unknownPredecessor(task);
     if (unknown.isPresent()) {
       String why = "it cannot wait for task '%s', which was not submitted before it";
@@ -160,7 +154,7 @@ final class Workflows {
     return task.with((isOld ? withCaughtChildren(task.id(), steps) : steps).woken(entry.stamp));
   }
 
-  private Steps noted(Steps steps) {
+  Steps noted(Steps steps) {
     return entry.worksInLots() ? Notes.withWait(steps) : steps;
   }
 
@@ -196,30 +190,43 @@ final class Workflows {
         .find(child.id())
         .ifPresent(it -> state.replace(it, it.ownedBy(new Owner(parent, name, false))));
     Steps next = started(steps, name, child);
-    return task.isOpen() ? next : Outcomes.withEnd(next, name, task, state.bounds);
+    return task.isOpen() ? next : Outcomes.withEnd(next, name, task, state);
   }
 
   /** Tells the parent of a task, and passes a cancel on. Returns the record to keep. */
   TaskRecord ended(TaskRow task, End end) {
-    TaskRecord ended = task.record().ended(end, state.bounds);
+    Steps history = task.record().steps();
+    TaskRecord shown =
+        entry.worksInLots() && history.hasSignals()
+            ? task.with(Signals.withUntaken(history, entry.wall())).record()
+            : task.record();
+    TaskRecord ended = shown.ended(end, state.bounds);
     task.ties()
         .owner()
         .ifPresent(
-            it ->
-                tell(it, ended, steps -> Outcomes.withEnd(steps, it.step(), ended, state.bounds)));
-    if (!isStop(end)) {
-      return ended;
-    }
-    Optional<String> cleanup =
-        needsCleanup(task) ? Optional.of(cleanUp(task.record())) : Optional.empty();
-    state.children.stopped(task, cleanup.orElse(task.id()));
-    return cleanup
-        .map(
-            id ->
-                task.record()
-                    .stepped(new Step(StepNames.CLEANUP, entry.wall(), Bytes.utf8(id)))
-                    .ended(end, state.bounds))
+            it -> tell(it, ended, steps -> Outcomes.withEnd(steps, it.step(), ended, state)));
+    return state
+        .cleanups
+        .ended(task, end)
+        .map(id -> shown.stepped(new Step(StepNames.CLEANUP, entry.wall(), Bytes.utf8(id))))
+        .map(it -> it.ended(end, state.bounds))
         .orElse(ended);
+  }
+
+  /** Tells a child whether its parent has gone on from its failure, for retries of many tasks. */
+  private void markHandled(TaskRow parent, Steps steps, StepCommand command) {
+    state
+        .children
+        .judgedBy(steps, command)
+        .flatMap(state::find)
+        .filter(it -> state.children.parentOf(it).equals(Optional.of(parent.id())))
+        .ifPresent(
+            child ->
+                state.replaceKept(
+                    child,
+                    command.isNote()
+                        ? child.with(child.record().steps().without(StepNames.HANDLED))
+                        : state.children.handled(child, parent.id())));
   }
 
   /** Lets the parent of a failed task that runs again wait for its new end. */
@@ -253,18 +260,7 @@ final class Workflows {
     entry.task = child.id();
   }
 
-  // ---- cleaning up
-
-  private static boolean isStop(End end) {
-    return end.status() == Status.CANCELLED || end.status() == Status.EXPIRED;
-  }
-
-  private static boolean needsCleanup(TaskRow task) {
-    Steps steps = task.record().steps();
-    return (steps.hasBegun() || steps.awaits().isPresent() || task.ties().isContinued())
-        && !steps.has(StepNames.CANCEL)
-        && !task.kind().equals(Outcomes.NOTIFY_KIND);
-  }
+  // ---- marks
 
   /** Returns the task with a mark that its handler uses steps, unless its history shows that. */
   TaskRow begun(TaskRow task) {
@@ -274,68 +270,26 @@ final class Workflows {
         : task.with(steps.plus(new Step(StepNames.BEGUN, entry.wall(), Bytes.EMPTY)));
   }
 
-  /** Submits the task that cleans up after a stopped one, and returns its id. */
-  private String cleanUp(TaskRecord stopped) {
-    String id = freeId(stopped.id() + CLEANUP_SUFFIX);
-    TaskContent content = stopped.content();
-    TaskRow task =
-        state.newTask(
-            id,
-            TaskContent.of(
-                content.readSpec().forCleanup(), content.payload(), content.readTrace()));
-    Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
-    // The handler has not seen the event that it waits for, so the cancel comes before that event.
-    List<Step> history = new ArrayList<>(noted(stopped.steps()).finished());
-    List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
-    history.add(
-        (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
-    long notBefore = stopped.isHeld() ? entry.steady() + STOP_MILLIS : 0;
-    TaskRow cleanup = startingAt(task.with(Steps.of(history)), notBefore);
-    state.accept(cleanup);
-    state.shared.acquire(cleanup, state.shared);
-    return id;
+  /** Returns a failed task as it runs again. A mark gives its steps their retries back. */
+  TaskRow retried(TaskRow task) {
+    if (!entry.worksInLots()) {
+      return task;
+    }
+    Steps steps = task.record().steps().without(StepNames.UNTAKEN);
+    boolean hasFailedSteps =
+        steps.finished().stream()
+            .map(Step::name)
+            .anyMatch(
+                it ->
+                    it.startsWith(StepNames.START + StepNames.RETRY)
+                        || it.startsWith(StepNames.UNSEEN));
+    Step mark = new Step(StepNames.RETRIED, entry.wall(), Bytes.EMPTY);
+    return task.with(hasFailedSteps ? steps.without(StepNames.RETRIED).plus(mark) : steps);
   }
 
-  private static TaskRow startingAt(TaskRow cleanup, long notBefore) {
-    Tries tries = new Tries(0, 0, notBefore, List.of());
-    return cleanup.with(cleanup.record().waiting(TaskRecord.Award.State.RETURNED, tries));
-  }
-
-  /**
-   * Takes the report of a run that is over. A clean-up that has waited for it may begin.
-   *
-   * <p>Also cleans up after a task that was stopped in its first step. The ledger learns of that
-   * step only from the late report of the run, which saves every other workflow one commit. After a
-   * time-out, the task is still open, and gets the mark for a later cancel.
-   */
-  void reportedLate(String id, long token) {
-    state
-        .find(id)
-        .filter(it -> it.record().isOpen() && hasToken(it.record(), token))
-        .ifPresent(it -> state.replace(it, begun(it)));
-    Optional<TaskRecord> ended = state.ended.find(id).filter(it -> hasToken(it, token));
-    ended
-        .flatMap(it -> it.steps().find(StepNames.CLEANUP))
-        .flatMap(it -> state.find(it.result().asUtf8()))
-        .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
-        .ifPresent(it -> state.replace(it, startingAt(it, 0)));
-    ended
-        .filter(it -> isStop(it.end().orElseThrow()) && it.content().hasPayload())
-        // With the results of predecessors in its history, a handler reports before its first step.
-        .filter(it -> it.content().readSpec().after().isEmpty())
-        .filter(it -> !it.steps().has(StepNames.CLEANUP) && !it.steps().has(StepNames.CANCEL))
-        .filter(it -> !entry.worksInLots() || !mayBeCleanup(it))
-        .filter(any -> !state.isKnown(id + CLEANUP_SUFFIX))
-        .ifPresent(it -> cleanUp(it.withData(it.content().payload(), Steps.NONE)));
-  }
-
-  /** The previews of a long clean-up no longer have its entry {@link StepNames#CANCEL}. */
-  private static boolean mayBeCleanup(TaskRecord ended) {
-    return ended.steps().has(StepNames.OMITTED) && ended.id().contains(CLEANUP_SUFFIX);
-  }
-
-  private static boolean hasToken(TaskRecord task, long token) {
-    return task.award().filter(it -> it.token() == token).isPresent();
+  /** Returns the id under which a handler knows its task. A clean-up has the stopped task's. */
+  static String handlerId(String id, Steps history) {
+    return history.find(StepNames.CANCEL).map(it -> it.result().asUtf8()).orElse(id);
   }
 
   // ---- continuing as new
@@ -343,7 +297,9 @@ final class Workflows {
   /** Returns a task with a new payload, and with only those entries that are still needed. */
   TaskRow continued(TaskRow task, Continuation next) {
     Steps old = task.record().steps();
-    List<Step> kept = new ArrayList<>(Signals.left(old, next.lastTaken()));
+    List<String> lastTaken =
+        entry.worksInLots() ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
+    List<Step> kept = new ArrayList<>(Signals.left(old, lastTaken));
     old.finished().stream().filter(it -> isKept(it.name())).forEach(kept::add);
     kept.addAll(state.children.continued(task));
     TaskRecord fresh =
@@ -358,7 +314,9 @@ final class Workflows {
   private static boolean isKept(String name) {
     return name.equals(StepNames.STATE)
         || name.startsWith(StepNames.AFTER)
+        || name.equals(StepNames.HANDLED)
         || name.startsWith(StepNames.SHARED)
+        || name.startsWith(StepNames.UNKEPT + StepNames.AFTER)
         || name.startsWith(StepNames.ENDED + StepNames.AFTER);
   }
 }

@@ -69,7 +69,7 @@ class WorkflowsTest {
   }
 
   private static List<String> names(AwardedTask run) {
-    return run.steps().stream().map(Step::name).toList();
+    return run.steps().stream().map(Step::name).filter(it -> !it.equals("note:")).toList();
   }
 
   // ---- children

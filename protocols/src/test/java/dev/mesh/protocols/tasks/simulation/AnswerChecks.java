@@ -85,7 +85,14 @@ final class AnswerChecks {
   }
 
   private void checkFound(Call call, TaskRecord found) {
+    if (call instanceof Call.Get && found.content().payload().isEmpty() && isStandIn(found)) {
+      return;
+    }
     ModelTask task = model.find(found.id()).orElseThrow();
+    if (call instanceof Call.Signal it && !it.id().equals(found.id())) {
+      world.coverage.add(Coverage.Situation.SIGNAL_TO_CLEANUP);
+      assertEquals(it.id(), task.cleansUpAfter.id);
+    }
     if (found.isOpen()) {
       assertTrue(
           task.isOpen() && task.isHeld == found.isHeld(), () -> task + " is shown as " + found);
@@ -112,6 +119,30 @@ final class AnswerChecks {
     }
     if (!found.isOpen() && !found.hasFailed()) {
       checkPreviews(task, found.steps().finished());
+      checkUntaken(task, found);
+    }
+  }
+
+  /** Returns whether an answer stands for a clean-up that a stopped task does not have. */
+  private boolean isStandIn(TaskRecord found) {
+    Optional<ModelTask> stopped =
+        model.find(found.id().replaceFirst(":cleanup$", "")).filter(ModelTask::isStopped);
+    if (stopped.isEmpty() || ledger.knows(found.id())) {
+      return false;
+    }
+    assertFalse(
+        stopped.get().hasCleanup && !world.scenario.has(Feature.SHORT_RETENTION),
+        () -> found.id() + " is hidden");
+    world.coverage.addIf(!found.isOpen(), Coverage.Situation.CLEANUP_NOT_NEEDED);
+    return true;
+  }
+
+  /** Checks the count of the signals that no handler takes. */
+  private void checkUntaken(ModelTask task, TaskRecord found) {
+    if (world.scenario.level2At() == 0 && !task.isOpen() && !found.steps().has(StepNames.OMITTED)) {
+      int sent = task.countSignals("unread");
+      world.coverage.addIf(sent > 0, Coverage.Situation.UNTAKEN_SIGNAL);
+      assertEquals(sent > 0, found.steps().has("untaken:unread"), () -> task + " shows " + found);
     }
   }
 

@@ -48,6 +48,9 @@ final class Handler {
     void progress(String note);
 
     void ended(Result result);
+
+    /** Says that nothing of a stopped run works any more. */
+    void left();
   }
 
   private final World world;
@@ -81,6 +84,10 @@ final class Handler {
 
   static String signalEntry(String name, int number) {
     return StepNames.SIGNAL + name + (number == 1 ? "" : ":" + number);
+  }
+
+  static boolean isNote(StepCommand command) {
+    return command.name().startsWith("note:");
   }
 
   private boolean isCleanup() {
@@ -143,6 +150,9 @@ final class Handler {
     assertTrue(isBlocked || isOver, () -> award.task + " gets a confirmation for no report");
     if (isBlocked) {
       for (StepCommand command : unstored) {
+        if (isNote(command)) {
+          continue;
+        }
         Bytes value = command instanceof StepCommand.Store it ? it.value() : Bytes.EMPTY;
         boolean isStored =
             command.name().equals(StepNames.STATE)
@@ -161,8 +171,18 @@ final class Handler {
     if (!isOver) {
       isOver = true;
       isBlocked = false;
-      List<StepCommand> begun = hasBegunStep ? List.of(StepCommand.Store.BEGUN) : List.of();
-      host.ended(new Result(received.id(), received.token(), 0, Outcome.STEP, Bytes.EMPTY, begun));
+      List<StepCommand> marks = new ArrayList<>();
+      if (hasBegunStep) {
+        marks.add(StepCommand.Store.BEGUN);
+      }
+      boolean lingers = takesNotes() && draws.chance(40);
+      if (lingers && hasBegunStep) {
+        marks.add(StepCommand.Store.WORKING);
+      }
+      host.ended(new Result(received.id(), received.token(), 0, Outcome.STEP, Bytes.EMPTY, marks));
+      if (takesNotes() && draws.chance(90)) { // a worker of release 0.3 does not say this
+        peer.later(lingers ? draws.below(1_000) : 0, host::left);
+      }
     }
   }
 
@@ -346,7 +366,21 @@ final class Handler {
     }
   }
 
+  private boolean takesNotes() {
+    return world.ledgerOf(received.id()).isAtLevel2();
+  }
+
+  /** Adds notes, which must need no room and must change no other entry. */
+  private void drawNotes() {
+    if (takesNotes() && draws.chance(50)) {
+      String padding = "x".repeat(draws.below(2) * 2_000);
+      unstored.add(new StepCommand.Store("note:", Bytes.utf8("start:s" + position + padding)));
+      unstored.add(new StepCommand.Store("note:types", text("types", 0)));
+    }
+  }
+
   private void flush() {
+    drawNotes();
     isBlocked = true;
     host.store(report(Outcome.STEP, Bytes.EMPTY).commands());
   }

@@ -35,8 +35,14 @@ final class HistoryChecks {
       checks.checkNotification();
     } else {
       checks.checkSignals();
-      award.task.spec.after().tasks().forEach(checks::checkPredecessor);
+      List<String> after = award.task.spec.after().tasks();
+      for (int i = 0; i < after.size(); i++) {
+        checks.checkPredecessor(after.get(i), award.task.askedFor.get(i));
+      }
+      checks.require(award.isRetried == history.containsKey("retried:"), "retried:", "is wrong");
+      world.coverage.addIf(award.isRetried, Coverage.Situation.RETRIED_STEPS);
       history.keySet().forEach(checks::checkEvent);
+      history.keySet().forEach(checks::checkUnkept);
     }
   }
 
@@ -104,6 +110,16 @@ final class HistoryChecks {
     }
   }
 
+  /** A task that has completed must never look like one that has failed. */
+  private void checkUnkept(String entry) {
+    if (entry.startsWith(StepNames.ENDED) && world.scenario.level2At() == 0) {
+      String name = entry.substring(StepNames.ENDED.length());
+      boolean hasCompleted =
+          failureOf(name).matches("task '[^']+' (has completed|was no longer kept).*");
+      require(hasCompleted == history.containsKey("unkept:" + name), entry, "has the wrong mark");
+    }
+  }
+
   private void checkChild(String entry, ModelTask child) {
     if (child == null) {
       require(!history.containsKey(entry) && !failureOf(entry).isEmpty(), entry, "was not refused");
@@ -112,8 +128,8 @@ final class HistoryChecks {
     }
   }
 
-  private void checkPredecessor(String id) {
-    String entry = StepNames.AFTER + id;
+  private void checkPredecessor(String id, String asked) {
+    String entry = StepNames.AFTER + asked;
     boolean mayBeDropped =
         world.model.withId(id).size() > 1 || !world.ledgerOf(id).keepsResultOf(id);
     boolean isExcused = failureOf(entry).contains("no longer kept") || task.spec.after().anyEnd();

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -20,6 +21,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -44,6 +46,7 @@ final class LogChecks implements Changes {
   private final SimulatedLedger ledger;
   private final TaskChecks tasks;
   private final WorkflowChecks workflows;
+  private final CleanupChecks cleanups;
   private final Changes recorded;
 
   /** The awards, by their fencing tokens less one. */
@@ -71,6 +74,7 @@ final class LogChecks implements Changes {
     this.ledger = ledger;
     this.tasks = new TaskChecks(world, ledger);
     this.workflows = new WorkflowChecks(world, ledger, tasks);
+    this.cleanups = new CleanupChecks(world, ledger);
     this.recorded = world.coverage.recording(this, this::log);
   }
 
@@ -87,6 +91,7 @@ final class LogChecks implements Changes {
     workflows.beginEntry();
     assertEquals(verdicts, LedgerEntry.apply(entry, recorded));
     workflows.endEntry();
+    cleanups.endEntry();
   }
 
   @Override
@@ -191,9 +196,7 @@ final class LogChecks implements Changes {
         open(id).filter(it -> token == 0 || it.accepts(token)),
         task -> {
           tasks.checkEnd(task, token != 0, end);
-          world.coverage.add(end.status());
-          model.end(task, end.status(), end.output());
-          workflows.ended(task);
+          ended(task, end.status(), end.output());
         });
   }
 
@@ -227,6 +230,8 @@ final class LogChecks implements Changes {
           task.isHeld = false; // its result still counts until the next award
           task.award.startedAt = 0;
           task.losses += lost ? 1 : 0;
+          assertFalse(
+              lost && why.contains("given it back"), () -> task + " loses an orderly worker");
         });
   }
 
@@ -239,6 +244,38 @@ final class LogChecks implements Changes {
           tasks.takeReport(task, Outcome.WRONG_VERSION);
           endRun(task);
         });
+  }
+
+  @Override
+  public Verdict runEnded(String id, long token) {
+    assertTrue(ledger.isAtLevel2());
+    cleanups.runEnded(awards.get((int) token - 1));
+    return verdict;
+  }
+
+  @Override
+  public Verdict cancelFailed(String id) {
+    assertTrue(ledger.isAtLevel2() && model.cancelledIds.contains(id));
+    Optional<ModelTask> failed =
+        model.find(id).filter(it -> it.isFailed() && it.cleansUpAfter == null);
+    // The model does not know the marks of late reports.
+    boolean isWorkflow =
+        failed.filter(it -> it.hasBegunWithSteps() || verdict == Verdict.DONE).isPresent();
+    return change(
+        id,
+        failed.filter(any -> isWorkflow),
+        task -> {
+          task.end.until = model.time;
+          ended(task, Status.CANCELLED, Bytes.EMPTY);
+        });
+  }
+
+  private void ended(ModelTask task, Status how, Bytes output) {
+    world.coverage.add(how);
+    boolean wasHeld = task.isHeld;
+    model.end(task, how, output);
+    workflows.ended(task);
+    cleanups.ended(task, wasHeld);
   }
 
   @Override
@@ -257,6 +294,7 @@ final class LogChecks implements Changes {
         model.find(id).filter(ModelTask::isFailed),
         task -> {
           model.reopen(task);
+          task.generation.isRetried |= ledger.isAtLevel2() && task.generation.hasRetriedStep();
           task.submittedAt = stamp.wall();
         });
   }
@@ -265,6 +303,10 @@ final class LogChecks implements Changes {
 
   @Override
   public Verdict record(String id, long token, List<StepCommand> commands) {
+    if (verdict == Verdict.STALE
+        && commands.stream().noneMatch(it -> it.name().startsWith("note:"))) {
+      cleanups.runEnded(awards.get((int) token - 1));
+    }
     return report(id, token, task -> commands.forEach(it -> workflows.carryOut(task, it)));
   }
 

@@ -51,9 +51,16 @@ final class ModelTask {
     /** At least the size of the handler's entries. */
     int bytes;
 
+    /** Whether a manual retry has given its steps their retries back. */
+    boolean isRetried;
+
     Generation(int number, Map<String, Integer> signalsTaken) {
       this.number = number;
       this.signalsTaken = signalsTaken;
+    }
+
+    boolean hasRetriedStep() {
+      return stored.keySet().stream().anyMatch(it -> it.startsWith("start:retry:"));
     }
   }
 
@@ -65,6 +72,7 @@ final class ModelTask {
     final Generation generation;
     final int storedEntries;
     final int signals;
+    final boolean isRetried;
     final Bytes state;
 
     /** The start of the run by the true clock, or the claim of a program; 0 before. */
@@ -86,6 +94,7 @@ final class ModelTask {
       this.storedEntries = generation.stored.size();
       this.signals = task.signals.size();
       this.state = task.state;
+      this.isRetried = generation.isRetried;
     }
 
     boolean isCurrent() {
@@ -161,6 +170,12 @@ final class ModelTask {
 
   boolean hasCleanup;
 
+  /** Whether the parent has gone on from a failure of this task, at level 2. */
+  boolean isHandled;
+
+  /** The ids under which the task has asked for its predecessors, in the order of its spec. */
+  List<String> askedFor;
+
   ModelTask(String id, Plan plan, TaskContent content, long acceptedAt) {
     this.id = id;
     this.plan = plan;
@@ -168,6 +183,7 @@ final class ModelTask {
     this.spec = content.readSpec();
     this.kind = Requirement.kindOf(spec.requirement());
     this.acceptedAt = acceptedAt;
+    this.askedFor = spec.after().tasks();
   }
 
   boolean isOpen() {

@@ -113,7 +113,11 @@ final class Programs {
       for (AwardedTask task : tasks) {
         assertEquals(worker, session.ledger.checks.awardOf(task).worker);
         session.runs++;
-        new Run(session, task).handler.start();
+        Handler handler = new Run(session, task).handler;
+        handler.start();
+        if (session.ledger.isAtLevel2() && world.hasFaults() && world.draws.chance(10)) {
+          session.peer.later(world.draws.below(50), handler::stop); // the program is deployed
+        }
       }
     }
   }
@@ -153,6 +157,11 @@ final class Programs {
               handler.stop();
             }
           });
+    }
+
+    @Override
+    public void left() {
+      call(number -> new Call.GiveBack(number, task.id(), task.token()), answer -> {});
     }
 
     @Override

@@ -104,6 +104,10 @@ final class SimulatedLedger {
     return committedAt;
   }
 
+  boolean hasWorkLeft() {
+    return observer.hasWorkLeft();
+  }
+
   boolean isAtLevel2() {
     return highestLevel >= 2;
   }

@@ -236,6 +236,11 @@ final class SimulatedPeer {
     }
 
     @Override
+    public void left() {
+      worker.left(run);
+    }
+
+    @Override
     public void progress(String note) {
       worker.progress(run, note);
     }

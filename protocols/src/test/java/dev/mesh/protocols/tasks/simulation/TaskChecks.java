@@ -181,6 +181,7 @@ final class TaskChecks {
     for (StepCommand command : commands) {
       assertTrue(
           command.name().equals(StepNames.STATE)
+              || Handler.isNote(command)
               || task.generation.stored.containsKey(command.entry()),
           () -> task + " has lost " + command.entry());
     }

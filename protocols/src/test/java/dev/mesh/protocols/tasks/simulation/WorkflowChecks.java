@@ -70,6 +70,12 @@ final class WorkflowChecks {
           task.isOpen() == found.isOpen() && task.isHeld == found.isHeld(),
           () -> task + " is stored as " + found);
       open += found.isOpen() ? 1 : 0;
+      // The cancel of a parent marks its failed children in lots.
+      boolean isOrphan = task.parent != null && task.parent.isStopped() && !task.plan.isDetached;
+      assertTrue(
+          found.steps().has("handled:") ? task.isHandled || isOrphan : !task.isHandled,
+          () -> task + " has the wrong mark");
+      world.coverage.addIf(task.isHandled, Coverage.Situation.HANDLED_FAILURE);
       if (world.scenario.level2At() == 0
           && task.isOpen()
           && task.endings.isEmpty()
@@ -108,6 +114,8 @@ final class WorkflowChecks {
     if (!stopped.hasCleanup
         && stopped.cleansUpAfter == null
         && (stopped.hasBegunWithSteps() || found.steps().has(StepNames.BEGUN))) {
+      cleanup.generation = new ModelTask.Generation(0, stopped.generation.signalsTaken);
+      cleanup.signals.addAll(stopped.signals);
       cleanup.generation.stored.putAll(stopped.generation.stored);
       cleanup.generation.bytes = stopped.generation.bytes;
       cleanup.state = stopped.state;
@@ -136,11 +144,18 @@ final class WorkflowChecks {
     world.coverage.add(command.getClass());
     ModelTask.Generation history = task.generation;
     Bytes value = command instanceof StepCommand.Store it ? it.value() : Bytes.EMPTY;
-    if (command.name().equals(StepNames.STATE)) {
+    if (Handler.isNote(command)) {
+      world.coverage.add(Coverage.Situation.NOTE);
+    } else if (command.name().equals(StepNames.STATE)) {
       task.state = value;
       task.published.add(value);
     } else if (history.stored.putIfAbsent(command.entry(), value) == null) {
       history.bytes += command.entryBytes();
+      if (ledger.isAtLevel2() && !command.name().equals(StepNames.BEGUN)) {
+        task.losses = 0;
+        Optional.ofNullable(history.children.get(command.name().replace("failed:", "")))
+            .ifPresent(child -> child.isHandled = true);
+      }
       if (command instanceof StepCommand.StartTimer it) {
         history.timers.put(it.name(), ledger.checks.stamp.steady() + it.millis());
       } else if (command instanceof StepCommand.StartChild it) {
@@ -154,11 +169,13 @@ final class WorkflowChecks {
     if (found.isEmpty()) {
       world.coverage.add(Coverage.Situation.CHILD_REFUSED_BY_LEDGER);
       assertTrue(
-          command.content().readSpec().after().tasks().stream().anyMatch(tasks::mayBeUnknown),
+          command.content().readSpec().after().tasks().stream()
+              .anyMatch(it -> tasks.mayBeUnknown(it) || isRefusedSibling(parent, it)),
           () -> parent + " lacks its child " + command.name());
       return;
     }
-    ModelTask child = tasks.accept(found.get().id(), command.content());
+    ModelTask child = tasks.accept(found.get().id(), withSiblings(parent, command, found.get()));
+    child.askedFor = command.content().readSpec().after().tasks();
     String wanted = parent.id + command.name().substring(command.name().indexOf(':'));
     assertTrue(child.id.startsWith(wanted), () -> child + " is no child of " + parent);
     world.coverage.addIf(!child.id.equals(wanted), Coverage.Situation.CHILD_WITH_SUFFIX);
@@ -172,6 +189,29 @@ final class WorkflowChecks {
       notification.ifPresent(it -> tasks.accept(id, it.content()));
       assertTrue(model.find(id).isPresent(), () -> child + " has no notification");
     }
+  }
+
+  private static boolean isRefusedSibling(ModelTask parent, String id) {
+    String name = id.replace(parent.id + ":", "child:");
+    return parent.generation.stored.containsKey(StepNames.START + name)
+        && !parent.generation.children.containsKey(name);
+  }
+
+  /** Returns the content of a child, which must wait for the siblings of its own generation. */
+  private TaskContent withSiblings(
+      ModelTask parent, StepCommand.StartChild command, TaskRecord found) {
+    List<String> asked = command.content().readSpec().after().tasks();
+    List<String> after = found.content().readSpec().after().tasks();
+    for (int i = 0; i < asked.size(); i++) {
+      String name = asked.get(i).replace(parent.id + ":", "child:");
+      ModelTask sibling = parent.generation.children.get(name);
+      if (sibling != null && ledger.isAtLevel2()) {
+        assertEquals(sibling.id, after.get(i), "the sibling of " + found.id());
+        world.coverage.addIf(
+            !sibling.id.equals(asked.get(i)), Coverage.Situation.SIBLING_WITH_SUFFIX);
+      }
+    }
+    return asked.equals(after) ? command.content() : found.content();
   }
 
   private Optional<TaskRecord> findNew(TaskContent content) {

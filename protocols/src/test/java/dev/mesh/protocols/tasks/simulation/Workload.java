@@ -1,5 +1,7 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.Answer;
@@ -174,13 +176,33 @@ final class Workload {
     if (world.chance(Feature.GROUPS, 25)) {
       cancelGroup(draws.pick(Plans.GROUPS));
     } else {
-      cancel(anyId(it -> it.isOpen() && !outlastsOthers(it)));
+      cancel(anyId(it -> (it.isOpen() || it.isFailed()) && !outlastsOthers(it)));
     }
   }
 
   private void cancel(String id) {
     model.cancelledIds.add(id);
-    callers.call(id, number -> new Call.Cancel(number, id), answer -> {});
+    callers.call(id, number -> new Call.Cancel(number, id), answer -> afterCancel(id));
+  }
+
+  /** Waits for the clean-up of a task, or sends it a signal under the task's id. */
+  private void afterCancel(String id) {
+    if (world.hasFaults() && world.chance(Feature.SIGNALS, 30)) {
+      signal(id, "unread", true, answer -> {});
+    } else if (draws.chance(50)) {
+      boolean hasCleanupId =
+          world.scenario.level2At() == 0
+              && !world.scenario.has(Feature.SHORT_RETENTION)
+              && model.find(id).filter(ModelTask::isStopped).isPresent();
+      callers.call(
+          id,
+          number -> new Call.Get(number, id + ":cleanup", Call.Get.UNTIL_END),
+          answer ->
+              assertTrue(
+                  !hasCleanupId
+                      || (answer instanceof Answer.Found it && !it.task().record().isOpen()),
+                  () -> "the wait for the clean-up of %s ends with %s".formatted(id, answer)));
+    }
   }
 
   private void cancelGroup(String group) {

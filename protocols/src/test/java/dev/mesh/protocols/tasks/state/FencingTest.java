@@ -70,6 +70,8 @@ class FencingTest {
   void noChangeFollowsAFailureOrItsRetryByHand(BiConsumer<LedgerEntry, Long> change) {
     ledger.submit("t", RATE);
     long token = ledger.award("t");
+    // Without this mark, a late report would add it, so that a cancel can clean up.
+    ledger.apply(it -> it.record("t", token, List.of(StepCommand.Store.BEGUN)));
     ledger.end("t", token, Status.FAILED);
     TaskRow failed = ledger.row("t");
 

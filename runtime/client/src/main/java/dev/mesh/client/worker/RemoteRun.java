@@ -66,6 +66,9 @@ final class RemoteRun implements RunHost {
   /** Whether the mesh may still count the task as held, although this run will send no result. */
   private volatile boolean isDropped;
 
+  /** Whether the run was stopped, and has sent what it had. */
+  private volatile boolean isStopReported;
+
   RemoteRun(RunInput task, RemoteSession session, MeshClient client, Slots slots, Executor pool) {
     this.task = task;
     this.session = session;
@@ -128,6 +131,9 @@ final class RemoteRun implements RunHost {
     } finally {
       threads.remove(Thread.currentThread());
       slots.threadLeft(this);
+      if (isStopReported && threads.isEmpty()) {
+        giveBack();
+      }
     }
   }
 
@@ -164,7 +170,22 @@ final class RemoteRun implements RunHost {
     } catch (InterruptedException e) {
       isDropped = true;
     } finally {
+      isStopReported = report.outcome() == Outcome.STEP;
+      if (isStopReported && (threads.isEmpty() || slots.isClosed())) {
+        giveBack();
+      }
       slots.reported(this, isDropped);
+    }
+  }
+
+  /** Says that the run no longer works, so that its task loses no worker, or may clean up. */
+  private void giveBack() {
+    Thread.interrupted();
+    try {
+      client.post(path("return"), Wire.write(new Claiming.Return(token())));
+    } catch (ClientException e) {
+      // Peers of 0.3 take no task back, and the end of the session does the same a little later.
+      LOG.log(Level.DEBUG, "task ''{0}'' is not given back: {1}", id(), e.getMessage());
     }
   }
 

@@ -39,7 +39,8 @@ public final class Claiming {
       List<Entry> steps,
       boolean moreSteps,
       List<Predecessor> predecessors,
-      boolean morePredecessors) {}
+      boolean morePredecessors,
+      boolean notes) {}
 
   public record Predecessor(String id, Optional<Bytes> result, Optional<String> error) {}
 
@@ -60,6 +61,9 @@ public final class Claiming {
           steps.stream().map(it -> new Steps.Step(it.name(), 0, it.value())).toList(), moreSteps);
     }
   }
+
+  /** Gives a task back. */
+  public record Return(@Wire.Required(RunReport.TOKEN) long token) {}
 
   /** Renews a lease, with a note for people. */
   public record Progress(

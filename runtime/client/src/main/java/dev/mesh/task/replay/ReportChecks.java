@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -11,6 +12,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
@@ -24,10 +26,34 @@ public final class ReportChecks {
   private static final Pattern ENTRY = Pattern.compile("[A-Za-z0-9._:-]{1,270}");
   private static final Pattern CHECK = Pattern.compile("[A-Za-z0-9._/-]{1,120}");
 
+  private static final Pattern SIGNAL = Pattern.compile("signal:[^:]+(:([2-9]|[1-9][0-9]+))?");
+  private static final Pattern FIRST_SIGNAL = Pattern.compile("^(signal:[^:]+):1$");
+  private static final String SIGNALS = "a signal (signal:NAME, then signal:NAME:2)";
+
+  /** The notes, each with its maximum size in bytes. */
+  private static final Map<String, Integer> NOTES =
+      Map.of(
+          StepNames.NOTE,
+          Stand.MAX_BYTES,
+          StepNames.TYPES,
+          2 * 1024,
+          StepNames.WORKING,
+          270,
+          StepNames.UNDO,
+          270);
+
+  /** So many bytes of notes do not count for the size of a report. */
+  private static final int FREE_NOTE_BYTES = Stand.MAX_BYTES + 8 * 1024;
+
   private ReportChecks() {}
 
-  /** Returns the report with its error cut to the usual length, if it is valid. */
-  public static RunOutput check(RunOutput report) {
+  /**
+   * Returns the report with its error cut to the usual length, if it is valid.
+   *
+   * @param takesNotes whether the mesh has feature level 2
+   */
+  public static RunOutput check(RunOutput given, boolean takesNotes) {
+    RunOutput report = withUsualNames(given);
     boolean isError = report.outcome().isFailure() || report.outcome() == Outcome.WRONG_VERSION;
     RunOutput brief =
         isError
@@ -36,14 +62,37 @@ public final class ReportChecks {
                 Bytes.utf8(RunTexts.shortenError(report.output().asUtf8())),
                 report.requests())
             : report;
-    checkParts(brief);
+    checkParts(brief, takesNotes);
     return brief;
   }
 
-  private static void checkParts(RunOutput report) {
-    report.requests().forEach(ReportChecks::check);
-    int bytes =
-        report.output().length() + report.requests().stream().mapToInt(StepRequest::bytes).sum();
+  /** Understands {@code signal:NAME:1} among the taken signals as the first of its name. */
+  private static RunOutput withUsualNames(RunOutput report) {
+    if (report.outcome() != Outcome.CONTINUED) {
+      return report;
+    }
+    Continuation next = Continuation.fromBytes(report.output());
+    List<String> taken =
+        next.lastTaken().stream().map(it -> FIRST_SIGNAL.matcher(it).replaceFirst("$1")).toList();
+    return new RunOutput(
+        report.outcome(), new Continuation(next.payload(), taken).toBytes(), report.requests());
+  }
+
+  private static void checkParts(RunOutput report, boolean takesNotes) {
+    int bytes = report.output().length();
+    int noteBytes = 0;
+    for (StepRequest request : report.requests()) {
+      bytes += request.bytes();
+      if (request instanceof StepRequest.Plain plain
+          && plain.command() instanceof StepCommand.Store it
+          && it.isNote()) {
+        checkNote(it, takesNotes);
+        noteBytes += request.bytes();
+      } else {
+        check(request);
+      }
+    }
+    bytes -= Math.min(noteBytes, FREE_NOTE_BYTES);
     require(
         bytes <= MAX_BYTES,
         "the report has about %d bytes, more than %d; send its steps in several requests",
@@ -56,18 +105,31 @@ public final class ReportChecks {
           "the run waits for %d entries; name at most %d",
           entries.size(),
           Wait.MAX_ENTRIES);
-      entries.forEach(it -> checkName(it, isEvent(it), "a signal, a timer or a child"));
+      entries.forEach(it -> checkName(it, isEvent(it), SIGNALS + ", a timer or a child"));
     } else if (report.outcome() == Outcome.CONTINUED) {
       Continuation.fromBytes(report.output())
           .lastTaken()
-          .forEach(it -> checkName(it, it.startsWith(StepNames.SIGNAL), "a signal"));
+          .forEach(it -> checkName(it, SIGNAL.matcher(it).matches(), SIGNALS));
     }
   }
 
   private static boolean isEvent(String entry) {
-    return entry.startsWith(StepNames.SIGNAL)
-        || StepNames.isTimer(entry)
-        || StepNames.isChild(entry);
+    return SIGNAL.matcher(entry).matches() || StepNames.isTimer(entry) || StepNames.isChild(entry);
+  }
+
+  private static void checkNote(StepCommand.Store note, boolean takesNotes) {
+    checkName(note.name(), NOTES.containsKey(note.name()), "a note");
+    require(
+        takesNotes,
+        "'%s' is a note, which peers of 0.3 cannot store; send notes only if the claimed task has 'notes'",
+        note.name());
+    int max = NOTES.get(note.name());
+    require(
+        note.value().length() <= max,
+        "'%s' has %d bytes, more than %d; leave the note out",
+        note.name(),
+        note.value().length(),
+        max);
   }
 
   private static void check(StepRequest request) {

@@ -8,8 +8,12 @@ import java.util.concurrent.CompletionStage;
 
 /** The claims of a peer, with the calls that a program needs for durable steps. */
 public interface StepClaims extends TaskClaims {
-  /** A claimed task with the beginning of its history. */
-  record Run(Claimed task, HistoryPage history) {}
+  /**
+   * A claimed task with the beginning of its history.
+   *
+   * @param notes whether the mesh takes notes, and tasks that are given back
+   */
+  record Run(Claimed task, HistoryPage history, boolean notes) {}
 
   /**
    * Asks for waiting tasks, like {@link #claim(Claim, CompletionStage)}.
@@ -25,6 +29,12 @@ public interface StepClaims extends TaskClaims {
    * @return the task after a result or a failure; empty after steps, a wait or a continuation
    */
   CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report);
+
+  /**
+   * Says that nothing of a run works any more. An open task goes to another worker, and no lost
+   * worker is counted. A stopped task may clean up. Has no effect on a later run.
+   */
+  CompletionStage<Void> giveBack(String id, long token);
 
   /** Reads the history from a position on. Fails with {@code CONFLICT} if the run is over. */
   CompletionStage<HistoryPage> read(String id, long token, int from);

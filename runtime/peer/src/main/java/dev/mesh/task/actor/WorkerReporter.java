@@ -61,6 +61,12 @@ final class WorkerReporter implements Executions.Listener {
   }
 
   @Override
+  public void left(AwardId run) {
+    events.add(() -> worker.left(run));
+    flush();
+  }
+
+  @Override
   public void ended(Result result, long nanos) {
     events.add(() -> worker.ended(result, nanos, MeshClock.monotonicMillis()));
     flush();

@@ -6,6 +6,7 @@ import dev.mesh.lock.service.KeptSession;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
@@ -141,7 +142,11 @@ final class MeshClaims implements StepClaims {
 
   private Run runOf(AwardedTask award, String session) {
     runs.add(award.id(), award.token(), session, MeshClock.monotonicMillis());
-    return new Run(task(award), new HistoryPage(award.steps(), award.isCut()));
+    return new Run(task(award), new HistoryPage(award.steps(), award.isCut()), isAtLevel2());
+  }
+
+  private boolean isAtLevel2() {
+    return ledgers.level() >= Build.LEVEL_2;
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {
@@ -303,7 +308,7 @@ final class MeshClaims implements StepClaims {
       return CompletableFuture.failedStage(
           new TasksException(Code.TOO_LARGE, RunTexts.tooLarge(bytes, maxResult)));
     }
-    RunOutput checked = ReportChecks.check(report);
+    RunOutput checked = ReportChecks.check(report, isAtLevel2());
     List<Result> parts = commands.resultOf(Task.checkId(id), token, checked).parts();
     CompletionStage<?> stored = CompletableFuture.completedStage(null);
     for (Result part : parts.subList(0, parts.size() - 1)) {
@@ -344,6 +349,21 @@ final class MeshClaims implements StepClaims {
     } else if (how == Outcome.STEP) {
       renew(id, token, Optional.empty()); // the task was claimed at another peer, or long ago
     }
+  }
+
+  @Override
+  public CompletionStage<Void> giveBack(String id, long token) {
+    checkToken(token);
+    if (!isAtLevel2()) {
+      throw new InvalidTaskException(
+          "peers of 0.3 cannot take task '%s' back; let its lease end".formatted(id));
+    }
+    return ledgers
+        .call(
+            ledgers.ledgerOf(Task.checkId(id)),
+            number -> new Call.GiveBack(number, id, token),
+            Duration.ZERO)
+        .thenRun(() -> {});
   }
 
   @Override

@@ -117,6 +117,7 @@ final class Execution implements RunHost, Runnable {
       executions.slots().expectEnd(this);
     }
     report(result, System.nanoTime() - startedAtNanos);
+    reportIfLeft();
     if (hasLostSlot) {
       executions.slots().retire();
     }
@@ -137,6 +138,13 @@ final class Execution implements RunHost, Runnable {
     if (isReported.compareAndSet(false, true)) {
       executions.ended(run.id(), result.outcome(), nanos);
       listener.ended(result, nanos);
+    }
+  }
+
+  /** Lets a clean-up begin when nothing of a stopped run works any more. */
+  private void reportIfLeft() {
+    if (handlerRun.isStopped() && isReported() && threads().isEmpty()) {
+      listener.left(run.id());
     }
   }
 
@@ -279,6 +287,7 @@ final class Execution implements RunHost, Runnable {
       synchronized (this) {
         stepThreads.remove(Thread.currentThread());
       }
+      reportIfLeft();
     }
   }
 

@@ -33,6 +33,9 @@ public final class Executions implements AutoCloseable {
     /** Called when a run has ended; see {@link dev.mesh.protocols.tasks.Worker#ended}. */
     void ended(Result result, long nanos);
 
+    /** Called when the last thread has left a run that was stopped and has ended. */
+    void left(AwardId run);
+
     /** Called when a handler has reported progress. */
     void progressed(AwardId run, String text);
   }

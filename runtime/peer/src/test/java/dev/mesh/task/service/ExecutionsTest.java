@@ -47,6 +47,9 @@ class ExecutionsTest {
         }
 
         @Override
+        public void left(AwardId run) {}
+
+        @Override
         public void ended(Result result, long nanos) {
           events.add(result.id() + " " + result.outcome());
         }

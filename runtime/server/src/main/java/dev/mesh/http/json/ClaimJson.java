@@ -45,7 +45,8 @@ public final class ClaimJson {
             first.steps(),
             first.moreSteps(),
             predecessors(known),
-            mayLackPredecessors(known)));
+            mayLackPredecessors(known),
+            run.notes()));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */

@@ -95,7 +95,7 @@ final class WorkTools {
                   ? whyNone(call, kinds(call)).thenApply(why -> json.put("why", why))
                   : CompletableFuture.completedStage(
                       json.<ObjectNode>set(
-                          "task", tasks.get(0).without(List.of("steps", "moreSteps"))));
+                          "task", tasks.get(0).without(List.of("steps", "moreSteps", "notes"))));
             });
   }
 

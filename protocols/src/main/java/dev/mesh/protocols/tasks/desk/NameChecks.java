@@ -1,0 +1,46 @@
+package dev.mesh.protocols.tasks.desk;
+
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks the entries that the report of an outside worker names against the task's history. */
+final class NameChecks {
+  private NameChecks() {}
+
+  /** Returns why a report would lose signals, or would let its task wait for ever. */
+  static Optional<String> refusal(Steps history, Result result) {
+    if (result.outcome() == Outcome.CONTINUED) {
+      return Continuation.fromBytes(result.output()).lastTaken().stream()
+          .filter(it -> !history.has(it))
+          .filter(it -> history.has(StepNames.signal(StepNames.signalOf(it), 1)))
+          .findFirst()
+          .map(
+              "'taken' names '%s', which the history does not have; name the last signal that the handler has taken"
+                  ::formatted);
+    } else if (result.outcome() == Outcome.SUSPENDED) {
+      Wait wait = Wait.fromBytes(result.output());
+      List<String> entries = wait.entries();
+      if (wait.equals(Wait.forAny(entries))
+          && entries.stream().noneMatch(it -> mayCome(it, history, result))) {
+        return Optional.of(
+            "the run waits for '%s', which was never started; start that timer or child in 'steps'"
+                .formatted(entries.get(0)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean mayCome(String entry, Steps history, Result result) {
+    String start = StepNames.START + entry;
+    return entry.startsWith(StepNames.SIGNAL)
+        || history.has(start)
+        || history.hasOutcome(entry)
+        || result.commands().stream().anyMatch(it -> it.entry().equals(start));
+  }
+}

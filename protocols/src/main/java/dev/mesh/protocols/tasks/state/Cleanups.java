@@ -1,0 +1,251 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.Tries;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What follows when a task is stopped, by a cancel or at its deadline. The task ends at once. If
+ * its handler has begun with steps, another task takes over the history, and lets the handler clean
+ * up. {@link Children} passes the cancel on, and {@link Holds} decides when the clean-up begins.
+ */
+public final class Cleanups {
+  private static final String SUFFIX = ":cleanup";
+
+  private final LedgerState state;
+  private final CurrentEntry entry;
+
+  Cleanups(LedgerState state) {
+    this.state = state;
+    this.entry = state.entry;
+  }
+
+  /** Returns the id of a task's clean-up, unless another task has that id. */
+  public static String idFor(String stopped) {
+    return stopped + SUFFIX;
+  }
+
+  /** Returns the task whose clean-up would have this id. */
+  public static Optional<String> stoppedBefore(String id) {
+    return id.endsWith(SUFFIX)
+        ? Optional.of(id.substring(0, id.length() - SUFFIX.length()))
+        : Optional.empty();
+  }
+
+  static boolean isStop(End end) {
+    return end.status() == Status.CANCELLED || end.status() == Status.EXPIRED;
+  }
+
+  private static boolean needsCleanup(TaskRow task) {
+    Steps steps = task.record().steps();
+    return (steps.hasBegun() || steps.awaits().isPresent() || task.ties().isContinued())
+        && !steps.has(StepNames.CANCEL)
+        && !task.kind().equals(Outcomes.NOTIFY_KIND);
+  }
+
+  /** Returns whether a task is a failed workflow, which a cancel can still undo. */
+  public boolean canUndo(TaskRow task) {
+    return state.worksInLots()
+        && task.record().hasFailed()
+        && !task.record().content().isPayloadUnknown()
+        && needsCleanup(task);
+  }
+
+  /** Returns the open task that cleans up after an ended one. */
+  public Optional<String> findOpen(String stopped) {
+
+    return state
+        .holds
+        .cleanupOf(stopped)
+        .or(
+            () ->
+                state
+                    .openTask(idFor(stopped)) // it is from level 1, or was retried
+                    .filter(it -> isCleanupOf(stopped, it))
+                    .map(TaskRecord::id));
+  }
+
+  /** Returns the clean-up of a task if it has ended, and shows this entry of its history. */
+  public Optional<String> findEndedWith(String stopped, String name) {
+    return state
+        .find(idFor(stopped))
+        .map(TaskRow::record)
+        .or(() -> state.ended.find(idFor(stopped)))
+        .filter(it -> it.steps().has(name) && isCleanupOf(stopped, it))
+        .map(TaskRecord::id);
+  }
+
+  private static boolean isCleanupOf(String stopped, TaskRecord task) {
+    return Workflows.handlerId(task.id(), task.steps()).equals(stopped);
+  }
+
+  // ---- ends
+
+  /** Does what follows from any end of a task. Returns the id of its clean-up, if it gets one. */
+  Optional<String> ended(TaskRow task, End end) {
+    state.holds.closed(task.id());
+    if (!isStop(end)) {
+      state.holds.release(task.id());
+      return Optional.empty();
+    }
+    Optional<String> cleanup =
+        needsCleanup(task) ? Optional.of(submit(task.record())) : Optional.empty();
+    state.children.stopped(task, cleanup.orElse(task.id()));
+    if (entry.worksInLots()) {
+      holdBack(task, cleanup);
+    }
+    return cleanup;
+  }
+
+  /** Lets the clean-ups of a stopped task and of its parent wait for what is left of the task. */
+  private void holdBack(TaskRow task, Optional<String> cleanup) {
+    String id = task.id();
+    boolean isHeld = task.record().isHeld();
+    Optional<String> parent =
+        isHeld || cleanup.isPresent()
+            ? state.holds.waiterForTask(id).or(() -> state.children.attachedTo(task))
+            : Optional.empty();
+    cleanup.ifPresent(it -> parent.ifPresent(waiter -> state.holds.addTask(waiter, it)));
+    if (isHeld) {
+      String waiter = cleanup.isPresent() ? id : parent.orElse(id);
+      state.holds.addRun(waiter, id, task.record().award().orElseThrow().token());
+    } else {
+      state.holds.release(id);
+    }
+    cleanup.ifPresent(it -> state.holds.opened(id, it));
+  }
+
+  /** Submits the task that cleans up after a stopped one, and returns its id. */
+  private String submit(TaskRecord stopped) {
+    String id = state.freeId(idFor(stopped.id()));
+    TaskContent content = stopped.content();
+    TaskRow task =
+        state.newTask(
+            id,
+            TaskContent.of(
+                content.readSpec().forCleanup(), content.payload(), content.readTrace()));
+    Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
+    // The handler has not seen the event that it waits for, so the cancel comes before that event.
+    List<Step> history = new ArrayList<>(state.workflows.noted(stopped.steps()).finished());
+    List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
+    history.add(
+        (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
+    long notBefore = stopped.isHeld() ? entry.steady() + Holds.RUN_MILLIS : 0;
+    TaskRow cleanup = startingAt(task.with(Steps.of(history)), notBefore);
+    state.accept(cleanup);
+    state.shared.acquire(cleanup, state.shared);
+    return id;
+  }
+
+  static TaskRow startingAt(TaskRow cleanup, long notBefore) {
+    Tries tries = new Tries(0, 0, notBefore, List.of());
+    return cleanup.with(cleanup.record().waiting(TaskRecord.Award.State.RETURNED, tries));
+  }
+
+  // ---- late reports
+
+  /**
+   * Takes the steps of a run that is over. A clean-up that has waited for it may begin.
+   *
+   * <p>Also cleans up after a task that was stopped in its first step. The ledger learns of that
+   * step only from the late report of the run, which saves every other workflow one commit. After a
+   * time-out, the task is still open, and gets the mark for a later cancel.
+   *
+   * @param goesOn whether steps of the run may still work
+   */
+  void reportedLate(String id, long token, boolean goesOn) {
+    Optional<TaskRow> kept = state.find(id).filter(it -> hasToken(it.record(), token));
+    kept.filter(it -> it.record().isOpen())
+        .ifPresent(it -> state.replace(it, state.workflows.begun(it)));
+    kept.filter(it -> entry.worksInLots() && it.record().hasFailed() && !canUndo(it))
+        .ifPresent(it -> state.replaceKept(it, state.workflows.begun(it)));
+    Optional<TaskRecord> ended = state.ended.find(id).filter(it -> hasToken(it, token));
+    ended
+        .flatMap(it -> it.steps().find(StepNames.CLEANUP))
+        .flatMap(it -> state.find(it.result().asUtf8()))
+        .filter(it -> !goesOn && state.holds.on(it.id()).isEmpty())
+        .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
+        .ifPresent(it -> state.replace(it, startingAt(it, 0)));
+    ended.filter(this::lacksCleanup).ifPresent(it -> submitLate(it, token));
+    if (!goesOn) {
+      runEnded(id, token);
+    }
+  }
+
+  private boolean lacksCleanup(TaskRecord ended) {
+    return isStop(ended.end().orElseThrow())
+        && ended.content().hasPayload()
+        // With the results of predecessors in its history, a handler reports before its first step.
+        && ended.content().readSpec().after().isEmpty()
+        && !ended.steps().has(StepNames.CLEANUP)
+        && !ended.steps().has(StepNames.CANCEL)
+        && !(entry.worksInLots() && mayBeCleanup(ended))
+        && !state.isKnown(idFor(ended.id()));
+  }
+
+  private void submitLate(TaskRecord stopped, long token) {
+    String id = stopped.id();
+    String cleanup = submit(stopped.withData(stopped.content().payload(), Steps.NONE));
+    Optional<String> parent = state.holds.waiterForRun(id, token).filter(it -> !it.equals(id));
+    if (parent.isPresent()) {
+      state.holds.addTask(parent.get(), cleanup);
+      state.holds.addRun(id, id, token);
+    }
+    if (entry.worksInLots()) {
+      state.holds.opened(id, cleanup);
+    }
+  }
+
+  /** Notes that nothing of a stopped run works any more. Returns whether that is news. */
+  boolean runEnded(String id, long token) {
+    boolean isAwaited = state.holds.waiterForRun(id, token).isPresent();
+    if (isAwaited) {
+      state.holds.release(id);
+    }
+    return isAwaited;
+  }
+
+  /** The previews of a long clean-up no longer have its entry {@link StepNames#CANCEL}. */
+  private static boolean mayBeCleanup(TaskRecord ended) {
+    return ended.steps().has(StepNames.OMITTED) && ended.id().contains(SUFFIX);
+  }
+
+  private static boolean hasToken(TaskRecord task, long token) {
+    return task.award().filter(it -> it.token() == token).isPresent();
+  }
+
+  // ---- clean-ups that do not exist
+
+  /**
+   * Returns what callers see in place of the clean-up of a stopped task that has none.
+   *
+   * @param isOpen whether the stopped run may still report a first step
+   */
+  static Optional<TaskRecord> standIn(TaskRecord ended, boolean isOpen) {
+    End end = ended.end().orElseThrow();
+    if (!isStop(end) || ended.steps().has(StepNames.CLEANUP)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new TaskRecord(
+            idFor(ended.id()),
+            TaskContent.of(ended.content().readSpec().forCleanup(), Bytes.EMPTY),
+            ended.order(),
+            end.at(),
+            Optional.empty(),
+            Tries.NONE,
+            Steps.NONE,
+            Optional.of(new End(Status.COMPLETED, Bytes.EMPTY, 0, end.at()))
+                .filter(any -> !isOpen)));
+  }
+}

@@ -1,0 +1,75 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Lets {@code PARENT:name} among the predecessors of a child mean the sibling that the parent's
+ * history has under that name, whatever its id is. The child waits for the true id, and gets the
+ * outcome under the id that it has asked for.
+ */
+final class Siblings {
+  private Siblings() {}
+
+  /** Returns the row of a new child, with the true ids of its siblings. */
+  static TaskRow newChild(
+      LedgerState state, String parent, Steps history, String id, TaskContent content) {
+    if (!state.entry.worksInLots() || !content.hasPredecessors()) {
+      return state.newTask(id, content);
+    }
+    TaskSpec spec = content.readSpec();
+    Map<String, List<String>> asked = new LinkedHashMap<>();
+    for (String other : spec.after().tasks().stream().distinct().toList()) {
+      String found = find(parent, history, other).orElse(other);
+      asked.computeIfAbsent(found, any -> new ArrayList<>()).add(other);
+    }
+    List<Step> marks = new ArrayList<>();
+    asked.forEach(
+        (found, ids) -> {
+          if (!ids.equals(List.of(found))) {
+            Bytes value = Bytes.utf8(String.join(" ", ids));
+            marks.add(new Step(StepNames.SIBLING + found, state.entry.wall(), value));
+          }
+        });
+    if (marks.isEmpty()) {
+      return state.newTask(id, content);
+    }
+    Predecessors after = new Predecessors(List.copyOf(asked.keySet()), spec.after().anyEnd());
+    return state
+        .newTask(id, TaskContent.of(spec.with(after), content.payload(), content.readTrace()))
+        .with(Steps.of(marks));
+  }
+
+  /** A clean-up's handler knows itself by the id of the stopped task. */
+  private static Optional<String> find(String parent, Steps history, String asked) {
+    int colon = asked.lastIndexOf(':');
+    String family = asked.substring(0, Math.max(0, colon));
+    if (!family.equals(parent) && !family.equals(Workflows.handlerId(parent, history))) {
+      return Optional.empty();
+    }
+    return Stream.of(StepNames.CHILD, StepNames.RUN)
+        .flatMap(it -> history.find(StepNames.START + it + asked.substring(colon + 1)).stream())
+        .map(it -> Started.Child.of(it).id())
+        .findFirst();
+  }
+
+  /** Returns the ids under which a task has asked for one of its predecessors. */
+  static List<String> askedFor(Steps history, String predecessor) {
+    return history
+        .find(StepNames.SIBLING + predecessor)
+        .map(it -> List.of(it.result().asUtf8().split(" ")))
+        .orElse(List.of(predecessor));
+  }
+}

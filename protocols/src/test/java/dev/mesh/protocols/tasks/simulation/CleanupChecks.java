@@ -1,0 +1,114 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Checks after each entry when the waiting clean-ups of one ledger may begin: not before the
+ * stopped runs and the clean-ups of attached children have ended, and not later either. The model
+ * looks at the tree of tasks, and keeps no counts.
+ */
+final class CleanupChecks {
+  private static final long RUN_MILLIS = 30_000;
+  private static final long MAX_MILLIS = 600_000;
+
+  private final World world;
+  private final SimulatedLedger ledger;
+
+  /** When each task was stopped, by the steady clock. Has only the stops at level 2. */
+  private final Map<ModelTask, Long> stops = new HashMap<>();
+
+  /** The stopped runs that have not said that they are over. */
+  private final List<ModelTask.Award> runs = new ArrayList<>();
+
+  CleanupChecks(World world, SimulatedLedger ledger) {
+    this.world = world;
+    this.ledger = ledger;
+  }
+
+  void ended(ModelTask task, boolean wasHeld) {
+    if (task.isStopped() && ledger.isAtLevel2()) {
+      stops.put(task, now());
+      if (wasHeld) {
+        runs.add(task.award);
+      }
+    }
+  }
+
+  void runEnded(ModelTask.Award run) {
+    runs.remove(run);
+  }
+
+  private long now() {
+    return ledger.checks.stamp.steady();
+  }
+
+  void endEntry() {
+    // The ledger knows tasks by their ids, so an id that is used again may cost a wait or end one.
+    if (!world.scenario.has(Scenario.Feature.SHORT_RETENTION)) {
+      ledger.forEachTask(this::check);
+    }
+  }
+
+  private void check(TaskRecord found) {
+    ModelTask stopped = world.model.find(found.id()).orElseThrow().cleansUpAfter;
+    if (!found.isOpen() || found.award().isPresent() || !stops.containsKey(stopped)) {
+      return;
+    }
+    long start = found.tries().notBefore();
+    long latest = stops.get(stopped) + MAX_MILLIS;
+    Optional<String> obstacle = obstacleTo(stopped);
+    if (obstacle.isPresent()) {
+      assertTrue(
+          start > now() || now() >= latest, () -> found.id() + " may overtake " + obstacle.get());
+    } else if (!ledger.hasWorkLeft() && family(stopped).noneMatch(it -> runs.contains(it.award))) {
+      // The ledger keeps one time for all runs, and ends the hold of a silent run a little late.
+      assertTrue(start <= now(), () -> found.id() + " waits for nothing until " + start);
+    }
+    assertTrue(start <= now() + MAX_MILLIS, () -> found.id() + " waits beyond its bound");
+  }
+
+  /** Returns a task with its attached children of all generations. */
+  private Stream<ModelTask> family(ModelTask parent) {
+    return world.model.all.stream()
+        .filter(it -> it == parent || (it.parent == parent && !it.plan.isDetached));
+  }
+
+  private Optional<ModelTask> openCleanupOf(ModelTask task) {
+    return world.model.open.stream().filter(it -> it.cleansUpAfter == task).findAny();
+  }
+
+  private boolean isRunning(ModelTask task) {
+    return runs.contains(task.award) && now() < stops.get(task) + RUN_MILLIS;
+  }
+
+  private Optional<String> obstacleTo(ModelTask stopped) {
+    if (isRunning(stopped)) {
+      return Optional.of("its own run");
+    }
+    for (ModelTask child : family(stopped).filter(it -> it != stopped).toList()) {
+      if (child.isOpen() && child.isAbandoned) {
+        return Optional.of("the cancel of " + child);
+      } else if (isRunning(child) && !child.hasCleanup) {
+        world.coverage.add(Coverage.Situation.CLEANUP_BEHIND_RUN_OF_CHILD);
+        return Optional.of("the run of " + child);
+      } else if (stops.containsKey(child) && isFirstTry(child)) {
+        world.coverage.add(Coverage.Situation.CLEANUP_BEHIND_CLEANUP);
+        return Optional.of("the clean-up of " + child);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A clean-up that has failed once holds nothing back, also when it is retried. */
+  private boolean isFirstTry(ModelTask child) {
+    return openCleanupOf(child).filter(it -> it.endings.isEmpty()).isPresent();
+  }
+}
