@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.backup.FileTrees;
 import dev.mesh.multijvm.support.Programs;
 import dev.mesh.pbft.link.SigningKey;
 import dev.mesh.pbft.link.TrustList;
+import dev.mesh.persistence.FileTrees;
 import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import dev.mesh.testkit.TestClient;

@@ -33,7 +33,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * calls a second: opening a call takes a lock that few threads share, and starts no timer.
  */
 public final class OpenCalls implements Extension {
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<OpenCalls> ID = Extensions.classic(OpenCalls::new);
   private static final long CHECK_MILLIS = 100;
   private static final int NO_LIMIT = -1;
   private static final int SHARDS = 32; // a power of two
@@ -400,13 +400,6 @@ public final class OpenCalls implements Extension {
   private static void giveUp(List<Call<?>> calls, String why) {
     if (!calls.isEmpty()) {
       daemon(() -> calls.forEach(call -> call.giveUp(why)), "mesh-unanswered-calls").start();
-    }
-  }
-
-  private static final class Id extends AbstractExtensionId<OpenCalls> {
-    @Override
-    public OpenCalls createExtension(ExtendedActorSystem system) {
-      return new OpenCalls(system);
     }
   }
 }

@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -18,7 +17,8 @@ import org.apache.pekko.actor.Extension;
  * during its recovery delays the recovery of other actors. A Pekko extension; thread-safe.
  */
 public final class ReplicatedLogExtension implements Extension {
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<ReplicatedLogExtension> ID =
+      Extensions.classic(system -> new ReplicatedLogExtension());
 
   private final CompletableFuture<Void> available = new CompletableFuture<>();
   private volatile ReplicatedLog log = new NotYet();
@@ -82,13 +82,6 @@ public final class ReplicatedLogExtension implements Extension {
           new ReplicatedLogException(
               Reason.UNAVAILABLE,
               "this peer's Raft groups have not recovered yet; try again later"));
-    }
-  }
-
-  private static final class Id extends AbstractExtensionId<ReplicatedLogExtension> {
-    @Override
-    public ReplicatedLogExtension createExtension(ExtendedActorSystem system) {
-      return new ReplicatedLogExtension();
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.persistence;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -7,6 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** Combines completion stages, and waits for them. */
 public final class Stages {
@@ -36,5 +38,25 @@ public final class Stages {
           ? cause
           : new CompletionException(e.getCause());
     }
+  }
+
+  /** Divides items into lots of up to {@code size}. */
+  public static <T> List<List<T>> lots(List<T> items, int size) {
+    return IntStream.iterate(0, from -> from < items.size(), from -> from + size)
+        .mapToObj(from -> List.copyOf(items.subList(from, Math.min(from + size, items.size()))))
+        .toList();
+  }
+
+  /**
+   * Makes one call for each lot of up to {@code size} items, one after the other, until one fails.
+   */
+  public static <T, R> CompletionStage<List<R>> inLots(
+      List<T> items, int size, Function<List<T>, CompletionStage<R>> call) {
+    List<R> results = new ArrayList<>();
+    CompletionStage<Void> done = CompletableFuture.completedStage(null);
+    for (List<T> lot : lots(items, size)) {
+      done = done.thenCompose(before -> call.apply(lot)).thenAccept(results::add);
+    }
+    return done.thenApply(all -> results);
   }
 }

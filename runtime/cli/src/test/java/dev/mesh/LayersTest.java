@@ -23,6 +23,7 @@ import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.Repeat;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
 import dev.mesh.served.ServedPeer;
@@ -134,7 +135,8 @@ class LayersTest {
               resideInAPackage("dev.mesh.http.."),
               belongToAnyOf(OpenCalls.class, Errors.class, Failures.class, Stages.class))
           .ignoreDependency(
-              resideInAPackage("dev.mesh.mcp.."), belongToAnyOf(Failures.class, Stages.class));
+              resideInAPackage("dev.mesh.mcp.."),
+              belongToAnyOf(OpenCalls.class, Repeat.class, Failures.class, Stages.class));
 
   /** An installation may leave these jars out. */
   @ArchTest

@@ -24,6 +24,7 @@ import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.PeerStart;
 import dev.mesh.peer.settings.OldGossipLimits;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
@@ -71,13 +72,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * {@code mesh.node.grace-period}, and answers calls until then.
  */
 public final class Mesh implements Extension, LockFactory {
-  private static final ExtensionId<Mesh> ID =
-      new ExtensionId<>() {
-        @Override
-        public Mesh createExtension(ActorSystem<?> system) {
-          return new Mesh(system);
-        }
-      };
+  private static final ExtensionId<Mesh> ID = Extensions.typed(Mesh::new);
 
   private final ActorSystem<?> system;
   private final Peer peer;

@@ -1,5 +1,6 @@
 package dev.mesh.persistence.replicated;
 
+import dev.mesh.persistence.Extensions;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -10,7 +11,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -39,7 +39,8 @@ final class Claims implements Extension {
     }
   }
 
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<Claims> ID =
+      Extensions.classic(system -> new Claims(system.dispatcher()));
 
   private final Map<String, Claim> claims = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -84,13 +85,6 @@ final class Claims implements Extension {
     claims.merge(persistenceId, claim, Claim::newest);
     if (claims.size() > CAPACITY) {
       claims.remove(claims.keySet().iterator().next());
-    }
-  }
-
-  private static final class Id extends AbstractExtensionId<Claims> {
-    @Override
-    public Claims createExtension(ExtendedActorSystem system) {
-      return new Claims(system.dispatcher());
     }
   }
 }

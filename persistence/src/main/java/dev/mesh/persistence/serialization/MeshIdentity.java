@@ -1,10 +1,10 @@
 package dev.mesh.persistence.serialization;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.protocols.MeshId;
 import java.util.Objects;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -12,7 +12,8 @@ import org.apache.pekko.actor.Extension;
  * none. A Pekko extension; thread-safe.
  */
 public final class MeshIdentity implements Extension {
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<MeshIdentity> ID =
+      Extensions.classic(system -> new MeshIdentity());
 
   private volatile MeshId meshId = MeshId.NONE;
 
@@ -29,12 +30,5 @@ public final class MeshIdentity implements Extension {
   /** Sets the mesh id, which all later messages carry. */
   public void set(MeshId meshId) {
     this.meshId = Objects.requireNonNull(meshId);
-  }
-
-  private static final class Id extends AbstractExtensionId<MeshIdentity> {
-    @Override
-    public MeshIdentity createExtension(ExtendedActorSystem system) {
-      return new MeshIdentity();
-    }
   }
 }

@@ -1,11 +1,11 @@
 package dev.mesh.persistence.serialization;
 
+import dev.mesh.persistence.Extensions;
 import java.util.OptionalDouble;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -14,7 +14,8 @@ import org.apache.pekko.actor.Extension;
  * Pekko extension; thread-safe.
  */
 public final class WireTraffic implements Extension {
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<WireTraffic> ID =
+      Extensions.classic(system -> new WireTraffic(System::nanoTime));
 
   /** The shortest time over which a rate is meaningful. */
   private static final double MIN_SECONDS = 1;
@@ -73,12 +74,5 @@ public final class WireTraffic implements Extension {
 
   private static double seconds(Sample from, Sample to) {
     return (to.atNanos() - from.atNanos()) / NANOS_PER_SECOND;
-  }
-
-  private static final class Id extends AbstractExtensionId<WireTraffic> {
-    @Override
-    public WireTraffic createExtension(ExtendedActorSystem system) {
-      return new WireTraffic(System::nanoTime);
-    }
   }
 }

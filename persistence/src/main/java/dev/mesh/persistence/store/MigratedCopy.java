@@ -1,11 +1,11 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.FileTrees;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
@@ -61,10 +61,8 @@ record MigratedCopy(Path folder) implements AutoCloseable {
 
   @Override
   public void close() {
-    try (Stream<Path> all = Files.walk(folder)) {
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
+    try {
+      FileTrees.delete(folder);
     } catch (IOException e) {
       throw new StoreException(
           "the temporary copy %s cannot be deleted (%s); delete it yourself"

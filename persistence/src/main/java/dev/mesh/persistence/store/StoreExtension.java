@@ -1,12 +1,12 @@
 package dev.mesh.persistence.store;
 
 import com.typesafe.config.Config;
+import dev.mesh.persistence.Extensions;
 import java.nio.file.Path;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -15,7 +15,8 @@ import org.apache.pekko.actor.Extension;
  * Thread-safe.
  */
 public final class StoreExtension implements Extension {
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<StoreExtension> ID =
+      Extensions.classic(StoreExtension::new);
 
   private final ActorSystem system;
   private Store store; // null until first use
@@ -73,12 +74,5 @@ public final class StoreExtension implements Extension {
       store = lease.store();
     }
     return store;
-  }
-
-  private static final class Id extends AbstractExtensionId<StoreExtension> {
-    @Override
-    public StoreExtension createExtension(ExtendedActorSystem system) {
-      return new StoreExtension(system);
-    }
   }
 }

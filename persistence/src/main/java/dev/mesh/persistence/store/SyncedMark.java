@@ -1,11 +1,11 @@
 package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.FileTrees;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -85,8 +85,8 @@ final class SyncedMark implements AutoCloseable {
         if (Files.exists(path)) {
           LOG.warn("{} is damaged and is replaced; this start cannot check for lost writes", path);
         }
-        force(Files.write(path, encode(0)));
-        force(folder);
+        FileTrees.sync(Files.write(path, encode(0)));
+        FileTrees.sync(folder);
       }
       return new SyncedMark(path, new RandomAccessFile(path.toFile(), "rw"), recovered);
     } catch (IOException e) {
@@ -135,12 +135,6 @@ final class SyncedMark implements AutoCloseable {
     CRC32C checksum = new CRC32C();
     checksum.update(bytes.array(), 0, Long.BYTES);
     return bytes.putInt((int) checksum.getValue()).array();
-  }
-
-  private static void force(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path)) {
-      channel.force(true);
-    }
   }
 
   private static StoreException unusable(Path folder, IOException cause) {

@@ -4,6 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.Manifest.StoreFile;
 import dev.mesh.json.JsonValues;
 import dev.mesh.pbft.PbftBackup;
+import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.raftlog.GroupCopy;
 import dev.mesh.persistence.store.Migrator;

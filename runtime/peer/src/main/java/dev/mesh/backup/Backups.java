@@ -62,23 +62,18 @@ public record Backups(
   private static final int MAX_STARTS = 3;
 
   public CompletionStage<Manifest> begin() {
-    return begin(MAX_STARTS);
+    return calls
+        .repeat(Duration.ZERO)
+        .atMost(MAX_STARTS)
+        .until(Optional::isPresent, this::attempt)
+        .thenApply(made -> made.orElseThrow(() -> refusal("a Raft group has just been created")));
   }
 
-  /** Begins again if a group was created meanwhile, because the others may depend on that group. */
-  private CompletionStage<Manifest> begin(int starts) {
+  /** Gives no backup if a group was created meanwhile, because the others may depend on it. */
+  private CompletionStage<Optional<Manifest>> attempt() {
     return readDirectory()
         .thenCompose(
-            directory -> operations.overview().thenCompose(groups -> copy(directory, groups)))
-        .thenCompose(
-            manifest -> {
-              if (manifest.isPresent()) {
-                return CompletableFuture.completedStage(manifest.get());
-              } else if (starts == 1) {
-                throw refusal("a Raft group has just been created");
-              }
-              return begin(starts - 1);
-            });
+            directory -> operations.overview().thenCompose(groups -> copy(directory, groups)));
   }
 
   private CompletionStage<Directory> readDirectory() {

@@ -3,6 +3,7 @@ package dev.mesh.backup;
 import dev.mesh.groups.calls.CommandBatch;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.peer.protocols.PeerMetadata;
+import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.machine.journal.JournalCommand;

@@ -1,5 +1,6 @@
 package dev.mesh.clock;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.clock.MeshTime;
 import dev.mesh.protocols.clock.OwnClocks;
@@ -21,7 +22,7 @@ import org.apache.pekko.actor.Extension;
  * lock.
  */
 public final class MeshClock implements InstantSource, Extension {
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<MeshClock> ID = Extensions.classic(MeshClock::create);
 
   private final List<Runnable> waiting = new ArrayList<>();
   private volatile MeshTime time = MeshTime.UNSETTLED;
@@ -85,12 +86,9 @@ public final class MeshClock implements InstantSource, Extension {
     }
   }
 
-  private static final class Id extends AbstractExtensionId<MeshClock> {
-    @Override
-    public MeshClock createExtension(ExtendedActorSystem system) {
-      MeshClock clock = new MeshClock();
-      ReplicatedLogExtension.get(system).useClock(clock); // for the timestamps of events
-      return clock;
-    }
+  private static MeshClock create(ExtendedActorSystem system) {
+    MeshClock clock = new MeshClock();
+    ReplicatedLogExtension.get(system).useClock(clock); // for the timestamps of events
+    return clock;
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.peer;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.PeerId;
@@ -82,7 +84,7 @@ final class FolderStampActor extends AbstractBehavior<FolderStampActor.Command> 
   }
 
   private Behavior<Command> onCheck() {
-    OptionalLong next = stamp.nextToRecord(nowMillis(), environment.directory().get());
+    OptionalLong next = stamp.nextToRecord(monotonicMillis(), environment.directory().get());
     if (next.isPresent()) {
       environment.write().accept(next.getAsLong());
       getContext()
@@ -105,11 +107,7 @@ final class FolderStampActor extends AbstractBehavior<FolderStampActor.Command> 
       environment.onPlaceLost().accept(refusal.get());
       return Behaviors.stopped();
     }
-    stamp.onRecorded(nowMillis(), environment.directory().get());
+    stamp.onRecorded(monotonicMillis(), environment.directory().get());
     return onCheck();
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.peer;
 
 import dev.mesh.backup.Backups;
+import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.groups.PeerAdmission;
 import dev.mesh.groups.ReplicaManager;
@@ -249,7 +250,7 @@ final class GroupService {
         this::heldMembers,
         admin,
         this::propose,
-        () -> System.nanoTime() / 1_000_000);
+        MeshClock::monotonicMillis);
   }
 
   /**

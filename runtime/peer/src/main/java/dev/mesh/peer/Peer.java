@@ -18,6 +18,7 @@ import dev.mesh.peer.settings.StopSettings;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.peer.state.PeerUpdates;
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
@@ -46,13 +47,7 @@ import org.apache.pekko.actor.typed.Props;
  * its parts. Applications use {@code dev.mesh.Mesh}; the node uses this class, too. Thread-safe.
  */
 public final class Peer implements Extension {
-  private static final ExtensionId<Peer> ID =
-      new ExtensionId<>() {
-        @Override
-        public Peer createExtension(ActorSystem<?> system) {
-          return new Peer(system);
-        }
-      };
+  private static final ExtensionId<Peer> ID = Extensions.typed(Peer::new);
 
   private final OpenCalls calls;
   private final MeshSettings settings;

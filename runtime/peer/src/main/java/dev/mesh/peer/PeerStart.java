@@ -7,6 +7,7 @@ import dev.mesh.peer.join.JoinException;
 import dev.mesh.peer.protocols.PeerMetadata;
 import dev.mesh.peer.settings.UnusedSettings;
 import dev.mesh.peer.settings.UnusedSettings.Http;
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OldSettings;
 import dev.mesh.persistence.SettingWarning;
 import dev.mesh.persistence.store.StoreExtension;
@@ -20,13 +21,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * embedded peer also gets its {@link EmbeddedServer}, if the application has set the port.
  */
 public final class PeerStart implements Extension {
-  private static final ExtensionId<PeerStart> ID =
-      new ExtensionId<>() {
-        @Override
-        public PeerStart createExtension(ActorSystem<?> system) {
-          return new PeerStart(system);
-        }
-      };
+  private static final ExtensionId<PeerStart> ID = Extensions.typed(PeerStart::new);
 
   private final Peer peer;
 

@@ -1,5 +1,7 @@
 package dev.mesh.alerts;
 
+import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.RetryOrder;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskSearch;
@@ -83,23 +85,18 @@ public final class GroupRetry {
             });
   }
 
-  private CompletionStage<Void> retryAll() {
-    CompletionStage<Void> done = CompletableFuture.completedStage(null);
+  private CompletionStage<?> retryAll() {
+    CompletionStage<?> done = CompletableFuture.completedStage(null);
     for (List<String> round : RetryOrder.inRounds(predecessors)) {
-      for (int from = 0; from < round.size(); from += LOT) {
-        List<String> lot = round.subList(from, Math.min(from + LOT, round.size()));
-        done =
-            done.thenCompose(
-                earlier ->
-                    CompletableFuture.allOf(
-                        lot.stream().map(this::retry).toArray(CompletableFuture[]::new)));
-      }
+      done =
+          done.thenCompose(
+              earlier -> Stages.inLots(round, LOT, lot -> Stages.each(lot, this::retry)));
     }
     return done;
   }
 
-  private CompletableFuture<Boolean> retry(String id) {
-    return tasks.retry(id).handle((task, failure) -> count(failure)).toCompletableFuture();
+  private CompletionStage<Boolean> retry(String id) {
+    return tasks.retry(id).handle((task, failure) -> count(failure));
   }
 
   /** Counts an answer, and returns whether its task runs again. */
@@ -108,7 +105,7 @@ public final class GroupRetry {
       retried++;
       return true;
     }
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = Failures.unwrap(failure);
     if (!(cause instanceof TasksException it) || isOutage(it)) {
       throw new CompletionException(cause);
     }

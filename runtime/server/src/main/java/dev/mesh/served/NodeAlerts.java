@@ -15,7 +15,6 @@ import dev.mesh.task.calls.ActivityReads;
 import dev.mesh.task.schedule.service.Reply;
 import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -104,12 +103,8 @@ final class NodeAlerts {
   }
 
   private static CompletionStage<KindFacts> readKinds(Tasks tasks, List<String> names) {
-    List<List<String>> lots = new ArrayList<>();
-    for (int from = 0; from < names.size(); from += KindActivity.MAX_KINDS) {
-      lots.add(
-          List.copyOf(names.subList(from, Math.min(from + KindActivity.MAX_KINDS, names.size()))));
-    }
-    return Stages.each(lots, ((ActivityReads) tasks)::activity)
+    return Stages.each(
+            Stages.lots(names, KindActivity.MAX_KINDS), ((ActivityReads) tasks)::activity)
         .thenApply(
             all ->
                 all.stream()

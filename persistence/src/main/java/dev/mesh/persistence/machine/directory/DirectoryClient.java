@@ -4,7 +4,6 @@ import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -26,16 +25,6 @@ public final class DirectoryClient {
     return logs.log()
         .propose(GroupId.META, command.toProposal())
         .thenApply(applied -> DirectoryAnswer.decode(applied.answer()));
-  }
-
-  /**
-   * Reads the directory from any replica of group 0. Returns nothing if the replica's directory is
-   * not newer than {@code version}.
-   */
-  public CompletionStage<Optional<Directory>> newerThan(long version) {
-    return logs.log()
-        .query(GroupId.META, 0, new DirectoryQuery(version).encode())
-        .thenApply(DirectoryQuery::decodeAnswer);
   }
 
   /** Reads a directory with all changes that were acknowledged before this call. */

@@ -15,7 +15,6 @@ import dev.mesh.protocols.leaders.LeaderPolicy;
 import dev.mesh.protocols.leaders.Weakness;
 import dev.mesh.protocols.raft.NumberedCommands;
 import dev.mesh.protocols.raft.log.Membership;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -135,8 +134,7 @@ public sealed interface DirectoryCommand {
 
     @Override
     public void writeTo(BinaryWriter out) {
-      out.u8(KIND).i32(peers.size());
-      peers.forEach(peer -> out.text(peer.value()));
+      out.u8(KIND).list(peers, (peer, to) -> to.text(peer.value()));
     }
   }
 
@@ -245,8 +243,7 @@ public sealed interface DirectoryCommand {
 
     @Override
     public void writeTo(BinaryWriter out) {
-      out.u8(KIND).text(peer.value()).u8(weakness.isPresent() ? 1 : 0);
-      weakness.ifPresent(it -> it.writeTo(out));
+      out.u8(KIND).text(peer.value()).optional(weakness, Weakness::writeTo);
     }
   }
 
@@ -282,7 +279,7 @@ public sealed interface DirectoryCommand {
           new MembersChanged(new GroupId(in.i32()), Membership.readFrom(in), in.i64());
       case CreateGroup.KIND -> new CreateGroup(in.text());
       case Stamp.KIND -> new Stamp(new PeerId(in.text()), in.i64());
-      case Forget.KIND -> new Forget(peers(in));
+      case Forget.KIND -> new Forget(in.list(it -> new PeerId(it.text())));
       case ReportBuild.KIND ->
           new ReportBuild(
               new FeatureLevels.Report(new PeerId(in.text()), Build.readFrom(in), in.i64()));
@@ -291,24 +288,13 @@ public sealed interface DirectoryCommand {
       case PinLeader.KIND ->
           new PinLeader(new GroupId(in.i32()), unlessEmpty(in.text()).map(PeerId::new));
       case PreferZone.KIND -> new PreferZone(unlessEmpty(in.text()));
-      case AvoidPeer.KIND ->
-          new AvoidPeer(
-              new PeerId(in.text()),
-              in.flag() ? Optional.of(Weakness.readFrom(in)) : Optional.empty());
+      case AvoidPeer.KIND -> new AvoidPeer(new PeerId(in.text()), in.optional(Weakness::readFrom));
       default -> throw unknown("kind " + kind);
     };
   }
 
   private static Optional<String> unlessEmpty(String text) {
     return text.isEmpty() ? Optional.empty() : Optional.of(text);
-  }
-
-  private static List<PeerId> peers(BinaryReader in) {
-    List<PeerId> peers = new ArrayList<>();
-    for (int left = in.count(); left > 0; left--) {
-      peers.add(new PeerId(in.text()));
-    }
-    return peers;
   }
 
   private static UnreadableCommandException unknown(String what) {

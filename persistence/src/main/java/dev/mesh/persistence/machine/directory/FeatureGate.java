@@ -1,5 +1,6 @@
 package dev.mesh.persistence.machine.directory;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
@@ -8,7 +9,6 @@ import dev.mesh.protocols.directory.FeatureLevels;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -36,7 +36,8 @@ public final class FeatureGate implements Extension {
   /** The build of this program. */
   public static final Build THIS_BUILD = new Build(version(), MIN_LEVEL, MAX_LEVEL);
 
-  private static final Id ID = new Id();
+  private static final AbstractExtensionId<FeatureGate> ID =
+      Extensions.classic(system -> new FeatureGate());
 
   private volatile Build build = THIS_BUILD;
   private volatile UnaryOperator<StateMachine> machines = UnaryOperator.identity();
@@ -111,12 +112,5 @@ public final class FeatureGate implements Extension {
 
   public TaskMachine.Rules ledgerRules() {
     return ledgerRules;
-  }
-
-  private static final class Id extends AbstractExtensionId<FeatureGate> {
-    @Override
-    public FeatureGate createExtension(ExtendedActorSystem system) {
-      return new FeatureGate();
-    }
   }
 }

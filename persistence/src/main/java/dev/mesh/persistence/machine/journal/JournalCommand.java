@@ -6,7 +6,6 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.UnreadableCommandException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -232,8 +231,7 @@ public sealed interface JournalCommand {
 
     @Override
     public void writeTo(BinaryWriter out) {
-      out.u8(KIND).text(persistenceId).i64(epoch).i32(keys.size());
-      keys.forEach(key -> key.writeTo(out));
+      out.u8(KIND).text(persistenceId).i64(epoch).list(keys, SnapshotKey::writeTo);
     }
   }
 
@@ -301,20 +299,11 @@ public sealed interface JournalCommand {
           in.i32(),
           in.bytes());
     } else if (kind == DeleteSnapshots.KIND) {
-      return new DeleteSnapshots(in.text(), in.i64(), keys(in));
+      return new DeleteSnapshots(in.text(), in.i64(), in.list(SnapshotKey::readFrom));
     } else if (kind == RaiseNumbers.KIND) {
       return new RaiseNumbers(in.i64());
     }
     throw unknown("kind " + kind);
-  }
-
-  private static List<SnapshotKey> keys(BinaryReader in) {
-    int count = in.count();
-    List<SnapshotKey> keys = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      keys.add(SnapshotKey.readFrom(in));
-    }
-    return keys;
   }
 
   private static UnreadableCommandException unknown(String what) {

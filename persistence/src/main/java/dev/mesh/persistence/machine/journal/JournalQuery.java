@@ -3,7 +3,6 @@ package dev.mesh.persistence.machine.journal;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.persistence.typed.PersistenceId;
@@ -182,22 +181,12 @@ public sealed interface JournalQuery {
         size += Integer.BYTES + row.length();
       }
       BinaryWriter out = new BinaryWriter(size).i64(deletedTo).i64(highestSeqNr).i64(firstSeqNr);
-      out.i32(rows.size());
-      rows.forEach(out::bytes);
-      return out.done();
+      return out.list(rows, (row, to) -> to.bytes(row)).done();
     }
 
     public static EventsPage decode(Bytes page) {
       BinaryReader in = new BinaryReader(page);
-      long deletedTo = in.i64();
-      long highest = in.i64();
-      long first = in.i64();
-      int count = in.count();
-      List<Bytes> rows = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        rows.add(in.bytes());
-      }
-      return new EventsPage(deletedTo, highest, first, rows);
+      return new EventsPage(in.i64(), in.i64(), in.i64(), in.list(BinaryReader::bytes));
     }
   }
 
@@ -235,14 +224,11 @@ public sealed interface JournalQuery {
 
     public static SlicesPage decode(Bytes page) {
       BinaryReader in = new BinaryReader(page);
-      long through = in.i64();
-      long last = in.i64();
-      int count = in.count();
-      List<CommittedEvent> events = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        events.add(new CommittedEvent(in.i64(), in.text(), in.i64(), in.bytes()));
-      }
-      return new SlicesPage(through, last, events, in.optional(BinaryReader::i64));
+      return new SlicesPage(
+          in.i64(),
+          in.i64(),
+          in.list(it -> new CommittedEvent(it.i64(), it.text(), it.i64(), it.bytes())),
+          in.optional(BinaryReader::i64));
     }
   }
 
@@ -262,31 +248,19 @@ public sealed interface JournalQuery {
 
     public static SnapshotsPage decode(Bytes page) {
       BinaryReader in = new BinaryReader(page);
-      int count = in.count();
-      List<SnapshotInfo> snapshots = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        snapshots.add(new SnapshotInfo(SnapshotKey.readFrom(in), in.i64(), in.i32()));
-      }
-      return new SnapshotsPage(snapshots);
+      return new SnapshotsPage(
+          in.list(it -> new SnapshotInfo(SnapshotKey.readFrom(it), it.i64(), it.i32())));
     }
   }
 
   /** Persistence ids, sorted. */
   record IdsPage(List<String> ids) {
     Bytes encode() {
-      BinaryWriter out = new BinaryWriter(64 * (1 + ids.size())).i32(ids.size());
-      ids.forEach(out::text);
-      return out.done();
+      return new BinaryWriter(64 * (1 + ids.size())).texts(ids).done();
     }
 
     public static IdsPage decode(Bytes page) {
-      BinaryReader in = new BinaryReader(page);
-      int count = in.count();
-      List<String> ids = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        ids.add(in.text());
-      }
-      return new IdsPage(ids);
+      return new IdsPage(new BinaryReader(page).texts());
     }
   }
 }

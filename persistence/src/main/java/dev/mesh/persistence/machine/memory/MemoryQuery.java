@@ -5,7 +5,6 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -189,14 +188,11 @@ public sealed interface MemoryQuery {
   record Found(Optional<MemoryEntry> entry) {
     Bytes encode() {
       BinaryWriter out = new BinaryWriter(1 + entry.map(MemoryEntry::size).orElse(0));
-      out.u8(entry.isPresent() ? 1 : 0);
-      entry.ifPresent(found -> found.writeTo(out));
-      return out.done();
+      return out.optional(entry, MemoryEntry::writeTo).done();
     }
 
     public static Found decode(Bytes answer) {
-      BinaryReader in = new BinaryReader(answer);
-      return new Found(in.u8() == 0 ? Optional.empty() : Optional.of(MemoryEntry.readFrom(in)));
+      return new Found(new BinaryReader(answer).optional(MemoryEntry::readFrom));
     }
   }
 
@@ -215,25 +211,14 @@ public sealed interface MemoryQuery {
       for (Keyed keyed : entries) {
         size += 16 + keyed.key().length() + keyed.entry().size();
       }
-      BinaryWriter out = new BinaryWriter(size).i64(revision).u8(more ? 1 : 0);
-      out.i32(entries.size());
-      for (Keyed keyed : entries) {
-        out.text(keyed.key());
-        keyed.entry().writeTo(out);
-      }
-      return out.done();
+      BinaryWriter out = new BinaryWriter(size).i64(revision).flag(more);
+      return out.list(entries, (it, to) -> it.entry.writeTo(to.text(it.key))).done();
     }
 
     public static Page decode(Bytes page) {
       BinaryReader in = new BinaryReader(page);
-      long revision = in.i64();
-      boolean more = in.u8() != 0;
-      int count = in.count();
-      List<Keyed> entries = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        entries.add(new Keyed(in.text(), MemoryEntry.readFrom(in)));
-      }
-      return new Page(revision, more, entries);
+      return new Page(
+          in.i64(), in.flag(), in.list(it -> new Keyed(it.text(), MemoryEntry.readFrom(it))));
     }
   }
 
@@ -251,23 +236,13 @@ public sealed interface MemoryQuery {
       for (MemoryChange change : changes) {
         size += change.size();
       }
-      BinaryWriter out = new BinaryWriter(size).u8(behind ? 1 : 0).i64(upTo).u8(more ? 1 : 0);
-      out.i32(changes.size());
-      changes.forEach(change -> change.writeTo(out));
-      return out.done();
+      BinaryWriter out = new BinaryWriter(size).flag(behind).i64(upTo).flag(more);
+      return out.list(changes, MemoryChange::writeTo).done();
     }
 
     public static ChangesPage decode(Bytes page) {
       BinaryReader in = new BinaryReader(page);
-      boolean behind = in.u8() != 0;
-      long upTo = in.i64();
-      boolean more = in.u8() != 0;
-      int count = in.count();
-      List<MemoryChange> changes = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
-        changes.add(MemoryChange.readFrom(in));
-      }
-      return new ChangesPage(behind, upTo, more, changes);
+      return new ChangesPage(in.flag(), in.i64(), in.flag(), in.list(MemoryChange::readFrom));
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.mesh.cli.client;
 
-import dev.mesh.backup.FileTrees;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package dev.mesh.cli.migrate;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.backup.BackupFolder;
-import dev.mesh.backup.FileTrees;
 import dev.mesh.backup.Manifest;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.raftlog.HeldReplicas;
 import dev.mesh.persistence.raftlog.RaftLogStore;

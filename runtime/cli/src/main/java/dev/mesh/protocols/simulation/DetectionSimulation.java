@@ -162,16 +162,6 @@ public final class DetectionSimulation {
     return byId.get(peer).detector;
   }
 
-  /** Returns whether the peer has crashed, is frozen or stalls now. */
-  public boolean isAway(PeerId peer) {
-    SimulatedDetector asked = byId.get(peer);
-    return asked.crashed || asked.isStalled(now);
-  }
-
-  public boolean isSlow(PeerId peer) {
-    return byId.get(peer).isSlow();
-  }
-
   /** Sets the counts of messages and bytes to 0. */
   public void resetTraffic() {
     bytes = 0;

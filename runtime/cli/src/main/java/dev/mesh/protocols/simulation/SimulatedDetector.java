@@ -22,10 +22,6 @@ final class SimulatedDetector {
     this.slow = slow;
   }
 
-  boolean isSlow() {
-    return slow;
-  }
-
   void freeze(long from, long until) {
     stalledFrom = from;
     stalledUntil = until;

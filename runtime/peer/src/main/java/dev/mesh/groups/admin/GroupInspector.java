@@ -66,12 +66,9 @@ final class GroupInspector {
                         peer -> held.computeIfAbsent(peer, any -> new ArrayList<>()).add(group)));
     List<Question> questions = new ArrayList<>();
     held.forEach(
-        (peer, groups) -> {
-          for (int from = 0; from < groups.size(); from += StatusCollector.MAX_GROUPS) {
-            int to = Math.min(groups.size(), from + StatusCollector.MAX_GROUPS);
-            questions.add(new Question(peer, groups.subList(from, to)));
-          }
-        });
+        (peer, groups) ->
+            Stages.lots(groups, StatusCollector.MAX_GROUPS)
+                .forEach(lot -> questions.add(new Question(peer, lot))));
     return questions;
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.groups.calls;
 
+import dev.mesh.persistence.Extensions;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -14,12 +15,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  */
 public final class CallsUnderWay implements Extension {
   private static final ExtensionId<CallsUnderWay> ID =
-      new ExtensionId<>() {
-        @Override
-        public CallsUnderWay createExtension(ActorSystem<?> system) {
-          return new CallsUnderWay();
-        }
-      };
+      Extensions.typed(system -> new CallsUnderWay());
 
   private final Counter toGroups = new Counter();
   private final Counter toTasks = new Counter();

@@ -1,5 +1,6 @@
 package dev.mesh.groups.calls;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.GroupId;
@@ -19,13 +20,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * extension; thread-safe.
  */
 public final class CommitSignals implements Extension {
-  private static final ExtensionId<CommitSignals> ID =
-      new ExtensionId<>() {
-        @Override
-        public CommitSignals createExtension(ActorSystem<?> system) {
-          return new CommitSignals(system);
-        }
-      };
+  private static final ExtensionId<CommitSignals> ID = Extensions.typed(CommitSignals::new);
 
   /**
    * A peer without a replica of a group is not told of commits, so its readers poll at this

@@ -1,5 +1,6 @@
 package dev.mesh.groups.calls;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import java.time.Duration;
 import java.util.HashSet;
@@ -15,12 +16,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  */
 public final class ProposalHold implements Extension {
   private static final ExtensionId<ProposalHold> ID =
-      new ExtensionId<>() {
-        @Override
-        public ProposalHold createExtension(ActorSystem<?> system) {
-          return new ProposalHold(OpenCalls.get(system));
-        }
-      };
+      Extensions.typed(system -> new ProposalHold(OpenCalls.get(system)));
 
   private final OpenCalls calls;
   private final Set<Runnable> waiting = new HashSet<>();

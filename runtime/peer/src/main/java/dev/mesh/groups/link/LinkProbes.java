@@ -1,5 +1,6 @@
 package dev.mesh.groups.link;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.protocols.PeerId;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -17,13 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class LinkProbes implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(LinkProbes.class);
 
-  private static final ExtensionId<LinkProbes> ID =
-      new ExtensionId<>() {
-        @Override
-        public LinkProbes createExtension(ActorSystem<?> system) {
-          return new LinkProbes();
-        }
-      };
+  private static final ExtensionId<LinkProbes> ID = Extensions.typed(system -> new LinkProbes());
 
   private volatile Consumer<PeerId> transport = to -> {};
   private volatile Consumer<PeerId> listener = from -> {};

@@ -1,6 +1,7 @@
 package dev.mesh.groups.link;
 
 import dev.mesh.libraries.RepeatedWarnings;
+import dev.mesh.persistence.Extensions;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.discovery.HostPort;
@@ -36,12 +37,7 @@ public final class UnreachableLinks implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(UnreachableLinks.class);
 
   private static final ExtensionId<UnreachableLinks> ID =
-      new ExtensionId<>() {
-        @Override
-        public UnreachableLinks createExtension(ActorSystem<?> system) {
-          return new UnreachableLinks(System::nanoTime);
-        }
-      };
+      Extensions.typed(system -> new UnreachableLinks(System::nanoTime));
 
   private record Failed(HostPort address, long count, long firstNanos, long lastNanos) {
     boolean isLasting() {

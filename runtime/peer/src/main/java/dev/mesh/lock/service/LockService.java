@@ -10,6 +10,7 @@ import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
@@ -330,14 +331,12 @@ public final class LockService implements Locks {
 
   @Override
   public CompletionStage<Set<String>> endedAmong(Collection<String> sessions) {
-    List<String> all = List.copyOf(sessions);
     Set<String> ended = new HashSet<>();
-    CompletionStage<?> asked = CompletableFuture.completedStage(null);
-    for (int from = 0; from < all.size(); from += LockQuery.EndedAmong.MAX_SESSIONS) {
-      int to = Math.min(from + LockQuery.EndedAmong.MAX_SESSIONS, all.size());
-      LockQuery query = new LockQuery.EndedAmong(all.subList(from, to));
-      asked = asked.thenCompose(done -> read(query)).thenAccept(in -> ended.addAll(in.texts()));
-    }
+    CompletionStage<?> asked =
+        Stages.inLots(
+            List.copyOf(sessions),
+            LockQuery.EndedAmong.MAX_SESSIONS,
+            lot -> read(new LockQuery.EndedAmong(lot)).thenAccept(in -> ended.addAll(in.texts())));
     return translated(asked.thenApply(done -> ended));
   }
 

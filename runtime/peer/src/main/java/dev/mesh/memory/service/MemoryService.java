@@ -21,7 +21,6 @@ import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Directory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -105,19 +104,20 @@ public final class MemoryService {
    * answer within 2 seconds; the stage does not fail.
    */
   public CompletionStage<List<MemoryUsage>> usage() {
-    List<CompletableFuture<MemoryUsage>> asked = new ArrayList<>();
-    for (int group = 1; group <= settings.groups(); group++) {
-      asked.add(
-          new ReplicatedMemory(this, "", new GroupId(group))
-              .usage()
-              .toCompletableFuture()
-              .copy()
-              .completeOnTimeout(null, USAGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-              .exceptionally(failure -> null));
-    }
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done -> asked.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList());
+    return Stages.each(
+            groups(),
+            group ->
+                new ReplicatedMemory(this, "", group)
+                    .usage()
+                    .toCompletableFuture()
+                    .copy()
+                    .completeOnTimeout(null, USAGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                    .exceptionally(failure -> null))
+        .thenApply(all -> all.stream().filter(Objects::nonNull).toList());
+  }
+
+  private List<GroupId> groups() {
+    return IntStream.rangeClosed(1, settings.groups()).mapToObj(GroupId::new).toList();
   }
 
   /**
@@ -130,8 +130,7 @@ public final class MemoryService {
     checkText("prefix", query.prefix());
     checkText("namespace to list after", query.after());
     return Stages.each(
-            IntStream.rangeClosed(1, settings.groups()).mapToObj(GroupId::new).toList(),
-            group -> new ReplicatedMemory(this, "", group).namespaces(query, consistency))
+            groups(), group -> new ReplicatedMemory(this, "", group).namespaces(query, consistency))
         .thenApply(
             parts ->
                 parts.stream()

@@ -2,6 +2,7 @@ package dev.mesh.memory.service;
 
 import dev.mesh.lock.Locks;
 import dev.mesh.persistence.ReplicatedLog;
+import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.memory.MemoryAnswer;
 import dev.mesh.persistence.machine.memory.MemoryCommand;
 import dev.mesh.persistence.machine.memory.MemoryCommand.Due;
@@ -93,13 +94,8 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
 
   /** Removes entries that {@link FutureEntries} has timed, page by page. */
   CompletionStage<?> dropOutlived(List<StampedEntry> entries) {
-    CompletionStage<Long> dropped = CompletableFuture.completedStage(0L);
-    for (int from = 0; from < entries.size(); from += MemorySettings.MAX_EXPIRED) {
-      List<StampedEntry> page =
-          entries.subList(from, Math.min(entries.size(), from + MemorySettings.MAX_EXPIRED));
-      dropped = dropped.thenCompose(before -> drop(new MemoryCommand.ExpireOutlived(page)));
-    }
-    return dropped;
+    return Stages.inLots(
+        entries, MemorySettings.MAX_EXPIRED, page -> drop(new MemoryCommand.ExpireOutlived(page)));
   }
 
   /** Removes the entries that a query lists, page by page. */

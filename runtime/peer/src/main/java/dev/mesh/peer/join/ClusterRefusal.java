@@ -3,6 +3,7 @@ package dev.mesh.peer.join;
 import com.typesafe.config.Config;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,13 +29,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * so the phase also waits for the peer. A Pekko extension; thread-safe.
  */
 public final class ClusterRefusal implements Extension {
-  private static final ExtensionId<ClusterRefusal> ID =
-      new ExtensionId<>() {
-        @Override
-        public ClusterRefusal createExtension(ActorSystem<?> system) {
-          return new ClusterRefusal(system);
-        }
-      };
+  private static final ExtensionId<ClusterRefusal> ID = Extensions.typed(ClusterRefusal::new);
 
   /** How long the seed may take to answer. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);

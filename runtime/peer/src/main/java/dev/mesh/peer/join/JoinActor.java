@@ -1,5 +1,7 @@
 package dev.mesh.peer.join;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.persistence.serialization.WireMessage;
@@ -155,7 +157,7 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
     } else if (otherSeeds.contains(answer.calledAs()) && !answer.isFromOtherOf(otherSeeds)) {
       check
           .findRefusal(answer.terms(), answer.calledAs())
-          .ifPresent(refusal -> refusals.add(refusal, nowMillis()));
+          .ifPresent(refusal -> refusals.add(refusal, monotonicMillis()));
     }
     return this;
   }
@@ -165,7 +167,7 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
       timers.cancelAll();
       return this;
     }
-    refusals.forgetSilent(nowMillis());
+    refusals.forgetSilent(monotonicMillis());
     Optional<String> refusal = findOtherSystem().or(() -> findDecisive().map(Refusal::why));
     if (refusal.isPresent()) {
       timers.cancelAll();
@@ -191,13 +193,9 @@ public final class JoinActor extends AbstractBehavior<JoinActor.Command> {
 
   /** The first seed node forms a cluster by itself, so only a running cluster can refuse it. */
   private Optional<Refusal> findDecisive() {
-    Optional<Refusal> byCluster = refusals.findFinal(nowMillis());
+    Optional<Refusal> byCluster = refusals.findFinal(monotonicMillis());
     return byCluster.isPresent() || seedNodes.get(0).equals(system.address())
         ? byCluster
-        : refusals.findUnanimous(otherSeeds, nowMillis());
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
+        : refusals.findUnanimous(otherSeeds, monotonicMillis());
   }
 }

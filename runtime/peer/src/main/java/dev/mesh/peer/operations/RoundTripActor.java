@@ -1,5 +1,7 @@
 package dev.mesh.peer.operations;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.peer.protocols.PeerContext;
 import dev.mesh.peer.state.PeerUpdate.DoubtsChanged;
@@ -99,13 +101,13 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
   }
 
   private Behavior<Command> onEcho(Echo echo) {
-    meter.onAnswer(echo.from(), echo.sentMillis(), nowMillis());
+    meter.onAnswer(echo.from(), echo.sentMillis(), monotonicMillis());
     return this;
   }
 
   private Behavior<Command> onReport(Report report) {
     if (present.contains(report.from())) {
-      detector.onReport(report.from(), report.links(), nowMillis());
+      detector.onReport(report.from(), report.links(), monotonicMillis());
     }
     return this;
   }
@@ -136,7 +138,7 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
 
   private void measure(List<PeerId> judges) {
     SortedMap<PeerId, Long> lives = lives(subjects);
-    long nowMillis = nowMillis();
+    long nowMillis = monotonicMillis();
     LinkMeter.Sends sends = meter.tick(lives, nowMillis);
     sends.probes().forEach(to -> send(to, new Probe(peer.id(), nowMillis)));
     sends
@@ -152,7 +154,7 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
     candidates.removeIf(it -> Directory.isWitness(directory.peers().get(it).zone()));
     candidates.addAll(avoided);
     WeakPeerDetector.Verdict verdict =
-        detector.tick(lives(candidates), present, avoided, nowMillis());
+        detector.tick(lives(candidates), present, avoided, monotonicMillis());
     if (!verdict.doubtful().equals(peer.updates().doubtful())) {
       peer.updates().publish(new DoubtsChanged(verdict.doubtful()));
     }
@@ -190,9 +192,5 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
 
   private void send(PeerId to, Command message) {
     peer.refs().<Command>at(to, PeerActor.ROUND_TRIPS).ifPresent(there -> there.tell(message));
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.peer.operations;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import java.io.IOException;
@@ -27,13 +28,7 @@ public final class StopNotes implements Extension {
   /** Has two lines for each finding. It exists only while there are findings. */
   private static final String FILE = "stopped-replicas.txt";
 
-  private static final ExtensionId<StopNotes> ID =
-      new ExtensionId<>() {
-        @Override
-        public StopNotes createExtension(ActorSystem<?> system) {
-          return new StopNotes();
-        }
-      };
+  private static final ExtensionId<StopNotes> ID = Extensions.typed(system -> new StopNotes());
 
   private final Map<GroupId, Finding> findings = new ConcurrentSkipListMap<>();
 

@@ -1,5 +1,7 @@
 package dev.mesh.peer.protocols;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.peer.protocols.DiscoveryActor.Command;
 import dev.mesh.peer.protocols.DiscoveryActor.Environment;
 import dev.mesh.peer.protocols.DiscoveryActor.Event;
@@ -33,7 +35,7 @@ public final class CloneCheckActor {
     SplittableRandom random = new SplittableRandom();
     Contact self = new Contact(peer.id(), peer.incarnation(), peer.address());
     this.check =
-        new CloneCheck(self, former, settings, bound -> random.nextInt(bound), nowMillis());
+        new CloneCheck(self, former, settings, bound -> random.nextInt(bound), monotonicMillis());
     String status =
         "checking that this peer no longer runs at its former address " + former.address();
     environment.guardian().tell(new Report.Waiting(status));
@@ -71,14 +73,14 @@ public final class CloneCheckActor {
   }
 
   private Behavior<Command> onGreeting(Greeting greeting) {
-    check.onHello(greeting.hello(), nowMillis());
+    check.onHello(greeting.hello(), monotonicMillis());
     Optional<String> refusal = check.refusal();
     refusal.ifPresent(why -> environment.guardian().tell(new Report.CannotJoin(why)));
     return refusal.isPresent() ? Behaviors.ignore() : Behaviors.same();
   }
 
   private Behavior<Command> onTick(TimerScheduler<Command> timers) {
-    if (check.hasPassed(nowMillis())) {
+    if (check.hasPassed(monotonicMillis())) {
       return discovering(environment);
     }
     check
@@ -86,9 +88,5 @@ public final class CloneCheckActor {
         .forEach(it -> environment.peer().refs().greet(it.address(), new Greeting(it.hello())));
     timers.startSingleTimer(Event.TICK, settings.tick(false));
     return Behaviors.same();
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
   }
 }

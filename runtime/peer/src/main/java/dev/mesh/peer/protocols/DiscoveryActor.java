@@ -1,5 +1,7 @@
 package dev.mesh.peer.protocols;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.events.MeshEvent;
 import dev.mesh.peer.join.Adoption;
 import dev.mesh.peer.join.JoinActor;
@@ -183,7 +185,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
             self, settings, bound -> random.nextInt(bound), bootstrap.announcement(), contacts);
     subscribe();
     timers.startTimerWithFixedDelay(Event.TICK, settings.tick(false));
-    execute(bootstrap.start(nowMillis()));
+    execute(bootstrap.start(monotonicMillis()));
   }
 
   private void subscribe() {
@@ -235,7 +237,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
       return this;
     }
     terms.flatMap(adoption::follow).ifPresent(why -> giveUp(new Report.CannotJoin(why)));
-    return handle(new Discovery.Input.HelloReceived(nowMillis(), hello));
+    return handle(new Discovery.Input.HelloReceived(monotonicMillis(), hello));
   }
 
   private Behavior<Command> onIntroduced(Introduced introduced) {
@@ -260,7 +262,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     refusal.ifPresent(
         it -> {
           adoption.onRefused(it, theirs);
-          handle(new Discovery.Input.Refused(nowMillis(), it, wantsAnswer));
+          handle(new Discovery.Input.Refused(monotonicMillis(), it, wantsAnswer));
         });
     return refusal.isPresent();
   }
@@ -278,15 +280,15 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
       handle(new Discovery.Input.FoundedAt(it.directory().levels().origin()));
     } else if (updated.update() instanceof PartitionJudged it) {
       partition = it;
-      handle(new Discovery.Input.PartitionJudged(nowMillis(), it.verdict(), it.side()));
+      handle(new Discovery.Input.PartitionJudged(monotonicMillis(), it.verdict(), it.side()));
     }
     return this;
   }
 
   private Behavior<Command> onTick() {
-    execute(bootstrap.handle(new Bootstrap.Input.Tick(nowMillis())));
+    execute(bootstrap.handle(new Bootstrap.Input.Tick(monotonicMillis())));
     onClusterChanged();
-    return handle(new Discovery.Input.Tick(nowMillis()));
+    return handle(new Discovery.Input.Tick(monotonicMillis()));
   }
 
   /**
@@ -308,7 +310,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     if (!peer.settings().manageCluster() && wasRemoved(view)) {
       report(new Report.SystemObsolete("its cluster has removed this peer"));
     }
-    return handle(new Discovery.Input.ClusterChanged(nowMillis(), view));
+    return handle(new Discovery.Input.ClusterChanged(monotonicMillis(), view));
   }
 
   /**
@@ -350,7 +352,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     } else if (effect instanceof Discovery.Effect.DeliverAnnouncement it) {
       execute(
           bootstrap.handle(
-              new Bootstrap.Input.AnnouncementReceived(nowMillis(), it.announcement())));
+              new Bootstrap.Input.AnnouncementReceived(monotonicMillis(), it.announcement())));
     } else if (effect instanceof Discovery.Effect.ContactLearned it) {
       peer.refs().learn(it.contact());
       metadata.save(discovery.contacts());
@@ -409,7 +411,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
         LOG.info("This peer belongs to mesh {}", it.mesh().id());
         report(new Report.Founded(it.mesh()));
       } else if (effect instanceof Bootstrap.Effect.Announce it) {
-        handle(new Discovery.Input.AnnouncementChanged(nowMillis(), it.announcement()));
+        handle(new Discovery.Input.AnnouncementChanged(monotonicMillis(), it.announcement()));
       } else if (effect instanceof Bootstrap.Effect.Warn it) {
         LOG.warn("{}", it.message());
       } else if (effect instanceof Bootstrap.Effect.Stuck it) {
@@ -421,9 +423,5 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
     if (!following.isEmpty()) {
       execute(following);
     }
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.peer.protocols;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.events.MeshEvent;
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerUpdate;
@@ -137,7 +139,7 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
     List<PartitionJudge.Effect> effects =
         judge.handle(
             new PartitionJudge.Input(
-                nowMillis(),
+                monotonicMillis(),
                 registry,
                 new PartitionJudge.Connectivity(
                     healthReport.present(),
@@ -189,9 +191,5 @@ public final class PartitionActor extends AbstractBehavior<PartitionActor.Comman
   private void markUnreachable(Member member) {
     UniqueAddress node = new UniqueAddress(member.address(), member.uniqueAddress().longUid());
     getContext().getSystem().classicSystem().eventStream().publish(new QuarantinedEvent(node));
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
   }
 }

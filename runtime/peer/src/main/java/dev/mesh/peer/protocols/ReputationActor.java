@@ -1,5 +1,7 @@
 package dev.mesh.peer.protocols;
 
+import static dev.mesh.clock.MeshClock.monotonicMillis;
+
 import dev.mesh.peer.state.HealthReport;
 import dev.mesh.peer.state.PeerUpdate;
 import dev.mesh.peer.state.PeerUpdate.FactsChanged;
@@ -83,7 +85,7 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
   }
 
   private Behavior<Command> onSaw(Saw saw) {
-    reputation.observe(nowMillis(), saw.subject(), saw.event(), saw.times());
+    reputation.observe(monotonicMillis(), saw.subject(), saw.event(), saw.times());
     return this;
   }
 
@@ -99,14 +101,15 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
   private Behavior<Command> onTick() {
     countHeartbeats();
     readOpinions();
-    Map<PeerId, Double> scores = reputation.scores(nowMillis());
+    Map<PeerId, Double> scores = reputation.scores(monotonicMillis());
     Set<PeerId> distrusted =
         scores.entrySet().stream()
             .filter(entry -> entry.getValue() < peer.settings().distrustBelow())
             .map(Map.Entry::getKey)
             .collect(Collectors.toSet());
     peer.updates()
-        .publish(new ReputationsChanged(scores, reputation.opinions(nowMillis()), distrusted));
+        .publish(
+            new ReputationsChanged(scores, reputation.opinions(monotonicMillis()), distrusted));
     return this;
   }
 
@@ -116,7 +119,7 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
     for (PeerObservation seen : healthReport.observations()) {
       boolean answers = seen.silent().filter(it -> it.compareTo(timeout) < 0).isPresent();
       if (answers && seen.health() == Health.UP) {
-        reputation.observe(nowMillis(), seen.peer(), ReputationEvent.HEARTBEAT_ANSWERED, 1);
+        reputation.observe(monotonicMillis(), seen.peer(), ReputationEvent.HEARTBEAT_ANSWERED, 1);
       }
     }
   }
@@ -129,9 +132,5 @@ public final class ReputationActor extends AbstractBehavior<ReputationActor.Comm
           reputation.updateOpinions(of.peer(), of.opinions());
         });
     reputation.retainReporters(reporters);
-  }
-
-  private static long nowMillis() {
-    return System.nanoTime() / 1_000_000;
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.statemachine.inmemory;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.statemachine.ReplicatedMachine;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,12 +15,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  */
 public final class MachineRegistry implements Extension {
   private static final ExtensionId<MachineRegistry> ID =
-      new ExtensionId<>() {
-        @Override
-        public MachineRegistry createExtension(ActorSystem<?> system) {
-          return new MachineRegistry();
-        }
-      };
+      Extensions.typed(system -> new MachineRegistry());
 
   private final Map<String, Supplier<? extends ReplicatedMachine>> machines =
       new ConcurrentHashMap<>();

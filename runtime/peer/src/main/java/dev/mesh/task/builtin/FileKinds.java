@@ -39,8 +39,8 @@ final class FileKinds {
    * Returns the SHA-256 of the file in hexadecimal, or that of the payload if the payload names no
    * file.
    */
-  CompletionStage<byte[]> sha256(TaskContext context) throws IOException {
-    MessageDigest digest = digest();
+  CompletionStage<byte[]> sha256(TaskContext context) throws IOException, NoSuchAlgorithmException {
+    MessageDigest digest = MessageDigest.getInstance("SHA-256");
     Optional<Path> file = file(context);
     try (InputStream in =
         file.isPresent() ? open(file.get()) : new ByteArrayInputStream(context.payload())) {
@@ -123,14 +123,6 @@ final class FileKinds {
         throw new InterruptedIOException("cancelled");
       }
       sink.take(chunk, length);
-    }
-  }
-
-  private static MessageDigest digest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
     }
   }
 

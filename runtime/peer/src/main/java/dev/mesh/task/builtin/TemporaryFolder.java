@@ -1,6 +1,7 @@
 package dev.mesh.task.builtin;
 
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.FileTrees;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,9 +10,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.HexFormat;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,10 +41,8 @@ record TemporaryFolder(Path path) implements AutoCloseable {
   /** Deletes the folder with its contents. A failure is only logged: the command has run. */
   @Override
   public void close() {
-    try (Stream<Path> paths = Files.walk(path)) {
-      for (Path each : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(each);
-      }
+    try {
+      FileTrees.delete(path);
     } catch (IOException | UncheckedIOException e) {
       LOG.warn("Cannot delete the folder {} of a command: {}", path, Failures.describe(e));
     }

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.persistence.Extensions;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -12,12 +13,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  */
 public final class AttemptCounts implements Extension {
   private static final ExtensionId<AttemptCounts> ID =
-      new ExtensionId<>() {
-        @Override
-        public AttemptCounts createExtension(ActorSystem<?> system) {
-          return new AttemptCounts();
-        }
-      };
+      Extensions.typed(system -> new AttemptCounts());
 
   private final LongAdder succeeded = new LongAdder();
   private final LongAdder failed = new LongAdder();

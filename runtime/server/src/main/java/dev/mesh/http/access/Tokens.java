@@ -11,12 +11,11 @@ import dev.mesh.memory.Listing;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
@@ -235,12 +234,6 @@ public final class Tokens {
   }
 
   private static String hash(String token) {
-    try {
-      return HexFormat.of()
-          .formatHex(
-              MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return Digests.hex(Digests.of(Bytes.utf8(token)));
   }
 }

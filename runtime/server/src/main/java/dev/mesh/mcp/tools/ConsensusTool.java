@@ -9,6 +9,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.DecisionForms;
+import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.swarm.SwarmKeys;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /** The tools with which agents propose, vote, and find the decisions that wait for their votes. */
@@ -29,7 +29,7 @@ final class ConsensusTool {
   /** How long the answer waits until an approved assignment has been carried out. */
   private static final Duration DELIVERY_WAIT = Duration.ofSeconds(3);
 
-  private static final long DELIVERY_POLL_MILLIS = 100;
+  private static final Duration DELIVERY_PAUSE = Duration.ofMillis(100);
 
   private ConsensusTool() {}
 
@@ -49,8 +49,7 @@ final class ConsensusTool {
                     ? CompletableFuture.completedStage(it)
                     : decisions.vote(it, voter.get(), approves).thenApply(Decision::id))
         .thenCompose(it -> decisions.await(it, wait))
-        .thenCompose(
-            it -> awaitAssignment(decisions, it, System.nanoTime() + DELIVERY_WAIT.toNanos()))
+        .thenCompose(it -> awaitAssignment(call, it))
         .thenApply(ConsensusTool::write);
   }
 
@@ -59,18 +58,18 @@ final class ConsensusTool {
   }
 
   /** Waits until an approved assignment has taken effect, so that the agent's next call sees it. */
-  private static CompletionStage<Decision> awaitAssignment(
-      Decisions decisions, Decision decision, long untilNanos) {
+  private static CompletionStage<Decision> awaitAssignment(ToolCall call, Decision decision) {
     boolean isAssignment = decision.motion().type().equals(Optional.of(Decisions.TASK_ASSIGNMENT));
-    if (!isAssignment || !decision.needsDelivery() || System.nanoTime() - untilNanos >= 0) {
+    if (!isAssignment || !decision.needsDelivery()) {
       return CompletableFuture.completedStage(decision);
     }
-    return CompletableFuture.supplyAsync(
-            decision::id,
-            CompletableFuture.delayedExecutor(DELIVERY_POLL_MILLIS, TimeUnit.MILLISECONDS))
-        .thenCompose(decisions::get)
-        .exceptionally(failure -> decision)
-        .thenCompose(latest -> awaitAssignment(decisions, latest, untilNanos));
+    Decisions decisions = call.mesh.decisions();
+    return OpenCalls.get(call.system())
+        .repeat(DELIVERY_PAUSE)
+        .within(DELIVERY_WAIT)
+        .until(
+            latest -> !latest.needsDelivery(),
+            () -> decisions.get(decision.id()).exceptionally(failure -> decision));
   }
 
   private static String idOf(ToolCall call) {

@@ -221,12 +221,7 @@ public final class OldSchedules {
 
   private static <T, R> CompletionStage<List<R>> inChunks(
       List<T> items, Function<T, CompletionStage<R>> call) {
-    List<R> results = new ArrayList<>();
-    CompletionStage<Void> done = CompletableFuture.completedStage(null);
-    for (int first = 0; first < items.size(); first += CALLS_AT_ONCE) {
-      List<T> chunk = items.subList(first, Math.min(first + CALLS_AT_ONCE, items.size()));
-      done = done.thenCompose(before -> Stages.each(chunk, call)).thenAccept(results::addAll);
-    }
-    return done.thenApply(all -> results);
+    return Stages.inLots(items, CALLS_AT_ONCE, lot -> Stages.each(lot, call))
+        .thenApply(lots -> lots.stream().flatMap(List::stream).toList());
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.task.schedule.service;
 
 import dev.mesh.clock.MeshClock;
+import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.task.TasksException;
@@ -34,13 +35,7 @@ public final class ScheduleClient implements Extension {
 
   private static final Duration LOOK_PAUSE = Duration.ofMillis(10);
 
-  private static final ExtensionId<ScheduleClient> ID =
-      new ExtensionId<>() {
-        @Override
-        public ScheduleClient createExtension(ActorSystem<?> system) {
-          return new ScheduleClient(system);
-        }
-      };
+  private static final ExtensionId<ScheduleClient> ID = Extensions.typed(ScheduleClient::new);
 
   private record Connection(Environment peer, ShardCalls shards, UsedShards used) {}
 

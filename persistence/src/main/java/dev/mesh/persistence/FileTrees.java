@@ -1,6 +1,5 @@
-package dev.mesh.backup;
+package dev.mesh.persistence;
 
-import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -25,7 +24,7 @@ public final class FileTrees {
    * Makes a folder and its files private to their owner, and renames the folder. After a power cut,
    * the target is either complete or absent.
    */
-  static void publish(Path draft, Path target) throws IOException {
+  public static void publish(Path draft, Path target) throws IOException {
     for (Path path : deepestFirst(draft)) {
       PrivateFiles.restrict(path);
       sync(path);
@@ -34,7 +33,8 @@ public final class FileTrees {
     sync(Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE).toAbsolutePath().getParent());
   }
 
-  private static void sync(Path path) throws IOException {
+  /** Writes a file, or the entries of a folder, to the disk. */
+  public static void sync(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path)) {
       channel.force(true);
     }
